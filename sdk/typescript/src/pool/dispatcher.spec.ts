@@ -108,7 +108,8 @@ function setUp(options: PoolOptions = {}) {
     caller: new Dispatcher(cluster, startJob, options),
     submitter: new PoolJobs(cluster, jest.fn(), 'pool'),
   };
-  return { cluster, startJob, pool: new Pool<typeof functions>(open) };
+  // The declarations of the package omit this internal constructor.
+  return { cluster, startJob, pool: Reflect.construct(Pool, [open]) as Pool<typeof functions> };
 }
 
 const settle = (call: Promise<unknown>): Promise<unknown> => call.catch((error: unknown) => error);
