@@ -24,6 +24,7 @@ const revoked = {
   code: 'UNAUTHORIZED',
   detail: 'the token was revoked',
   hint: 'run `das login` with a new one',
+  annotations: [{ code: 'tokenEnded' }],
 };
 const folder = createTestFolder();
 let ca: string;
