@@ -39,6 +39,8 @@ start_engine() {
 
 stop_engine() {
   docker ps --all --quiet | xargs --no-run-if-empty docker rm --force --volumes >/dev/null || :
+  # A kept folder must pass only its images to the next test, which would otherwise find the data of this one.
+  docker volume ls --quiet | xargs --no-run-if-empty docker volume rm >/dev/null || :
   kill $engine || :
   wait $engine || :
   find /sys/fs/cgroup -depth -type d -path "*/$group*" -delete
