@@ -1,7 +1,7 @@
-import { join, parse, relative } from 'node:path';
+import { join, parse } from 'node:path';
 import { type FileEntry, type PathFacts, type TransferInput, transferInputsMax } from '@das/contracts/file-protocol';
 import { groupBy, getName, getParent, tryOr } from '@das/kernel';
-import { hasSecretName, isOwnerOnly } from '@das/private-files';
+import { isOwnerOnly } from '@das/private-files';
 import { isOfHost } from '@das/transfer-folders';
 import { type Inspector, isScratchFile } from '../inspector.js';
 import { type ReadLog, listNames } from '../reader.js';
@@ -128,19 +128,21 @@ export class InputSet {
   }
 
   #addSibling(folder: string, name: string, text: string, isItem: boolean): void {
-    const mayTravel = (path: string): boolean => isItem || this.#mayTravelUnnamed(path);
+    const mayTravel = (path: string): boolean => isItem || this.#mayTravelUnnamed(path, folder);
     if (!mayTravel(join(folder, name)) || !this.#isOpen(join(folder, name))) return;
     for (const path of this.#resolve(folder, [name]))
       if (mayTravel(path) && this.#isOpenFile(path)) this.#addFile(path, { text });
   }
 
-  /** A stem only suggests that an item needs a file. That is no reason to send a private one. */
-  #mayTravelUnnamed(path: string): boolean {
+  /** A stem only suggests that an item needs a file. That is no reason to send a private one. `named` is the folder of the item. */
+  #mayTravelUnnamed(path: string, named: string): boolean {
     const { stats } = actOn(path, () => this.walker.find(path));
     if (stats === undefined || actOn(path, () => isScratchFile(this.walker, path, stats))) return false;
     const isClosed = isOwnerOnly(stats) && !this.context.results.has(path, stats);
     const isPrivate =
-      isClosed || hasSecretName(relative(this.#folder, path)) || (stats.isFile() && !this.#isOpenFile(path));
+      isClosed ||
+      this.#privateEntries.isPrivate(path, { named, hasClosed: false, hasSecretNames: false }) ||
+      (stats.isFile() && !this.#isOpenFile(path));
     if (isPrivate && stats.isFile()) this.#privateSiblings.add(path);
     return !isPrivate;
   }

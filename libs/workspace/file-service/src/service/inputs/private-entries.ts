@@ -23,12 +23,11 @@ export class PrivateEntries {
     private readonly isHostResult: (path: string) => boolean,
   ) {}
 
-  /** The mode of the working directory and of its parents says nothing about one file. `--return` is no request to send anything. */
+  /** The mode of the named folder permits nothing, because an item can set it. `--return` is no request to send anything. */
   findReach(named: string, { isOption, mayChange }: InputWord): Reach {
-    const isSent = isOption === true && mayChange !== true;
     return {
       named,
-      hasClosed: isSent || (!contains(named, this.folder) && this.#isClosed(named)),
+      hasClosed: isOption === true && mayChange !== true,
       hasSecretNames: hasSecretName(relative(this.folder, named)),
     };
   }

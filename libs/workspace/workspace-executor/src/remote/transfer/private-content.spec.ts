@@ -59,8 +59,8 @@ it.each([large, 'echo d/ >.dasignore'])(
 it.each([
   ['cat own/a', 'mkdir -m 700 own; echo 3 >own/a', '3\n'],
   ['ls d; cat d/own', closed, 'a\nown\n2\n'],
-  ['ls d', `${closed}; chmod 700 d`, 'a\nown\n'],
-  ['ls d', `${closed}; chmod 700 d; echo d >.dasignore`, 'a\nown\n'],
+  ['ls d', 'chmod 700 d', 'a\n'],
+  ['ls d', 'chmod 700 d; echo d >.dasignore', 'a\n'],
   ['find . -name own; ls d/.docker', 'mkdir d/.docker; touch d/.docker/own', './d/.docker/own\nown\n'],
 ])('sends what the command names: %s after %s', async (command, setup, output) => {
   expect(await (await createHost(command, setup)).run('x')).toBe(output);
@@ -108,6 +108,14 @@ describe('a private result', () => {
     host.shell('echo secret >d/cache/own');
 
     await expect(host.run('y')).rejects.toThrow('d/cache is private');
+  });
+
+  it('gives no permission for the files of this machine in a folder that the command names', async () => {
+    const host = await createHost('mkdir -p -m 700 out; ls out', '');
+    await host.run('x');
+    host.shell('echo secret >out/own; chmod 600 out/own');
+
+    await expect(host.run('y')).rejects.toThrow('out/own is private');
   });
 
   it.each(['echo secret >>d/x', 'rm d/x; echo x >d/x; chmod 600 d/x'])(

@@ -53,6 +53,17 @@ it('needs a decision on a private folder of which the command names only one fil
   await expect(host.run('x')).rejects.toMatchObject(leaves);
 });
 
+it('does not follow a link with the stem of an item into a private folder', async () => {
+  const own = 'mkdir -m 700 own; echo secret >own/b; echo own >.dasignore';
+  const folder = 'mkdir data; echo 1 >data/a.yaml; truncate -s 100G data/large; ln -s ../own/b data/a.txt';
+  const host = await createHost(`${own}; ${folder}`, {}, 'cat {} {.}.t"$(echo xt)" 2>/dev/null; true');
+  await expect(host.run('data/a.yaml')).rejects.toThrow('data/a.txt is private');
+
+  host.shell('echo a.txt >>.dasignore');
+
+  expect(await host.run('data/a.yaml')).toBe('1\n');
+});
+
 it.each(['echo "password: x8Kq2mPz71" >data/a.local.yaml', 'touch data/a.local.yaml; chmod 600 data/a.local.yaml'])(
   'needs a decision on a private file with the stem of an item, also in a folder that stays: %s',
   async (setup) => {
