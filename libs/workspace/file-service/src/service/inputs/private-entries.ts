@@ -37,9 +37,12 @@ export class PrivateEntries {
     const { zone } = this.describe(path);
     if (zone === 'hidden' || zone === 'private') return true;
     if (zone === 'software') return false;
-    if (!hasSecretNames && hasSecretName(relative(this.folder, path))) return true;
+    // The person has chosen only the content of the named folder, and not what its links lead to.
+    const isContent = contains(named, path);
+    if (!(isContent && hasSecretNames) && hasSecretName(relative(this.folder, path))) return true;
+    if (isContent && hasClosed) return false;
     const isUnchosen = (place: string): boolean => !contains(place, named) && !contains(place, this.folder);
-    return !hasClosed && listAncestors(path).some((place) => isUnchosen(place) && this.#isClosed(place));
+    return listAncestors(path).some((place) => isUnchosen(place) && this.#isClosed(place));
   }
 
   /** Outside the work, the zone already follows from the mode. */

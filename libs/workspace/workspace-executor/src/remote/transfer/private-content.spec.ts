@@ -146,4 +146,14 @@ describe('the transfer options alone', () => {
     const host = await createHost('ls d', setup, { when: 'withoutMount', inputs });
     await expect(host.run('x')).rejects.toThrow(/d\/(own|\.netrc)/);
   });
+
+  it.each([
+    ['d', 'touch key; chmod 600 key', 'key'],
+    ['d', 'mkdir -m 700 own; touch own/key', 'own/key'],
+    ['.docker', 'mkdir .docker d/.docker; touch d/.docker/key', 'd/.docker/key'],
+  ])('send no private file outside of their folder %s through a link: %s', async (folder, setup, target) => {
+    const link = `ln -s ../${target} ${folder}/link`;
+    const host = await createHost('true', `${setup}; ${link}`, { when: 'withoutMount', inputs: [folder] });
+    await expect(host.run('x')).rejects.toThrow(`${folder}/link`);
+  });
 });
