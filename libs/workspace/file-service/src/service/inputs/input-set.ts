@@ -81,7 +81,9 @@ export class InputSet {
     const end = patternAt < 0 ? word.names.length : patternAt;
     for (const named of this.#resolve(this.#folder, word.names.slice(0, end) as string[])) {
       const reach = this.#privateEntries.findReach(named, word);
-      for (const path of this.#expand(named, word.names.slice(end), reach)) this.#addEntry(path, { ...word, reach });
+      // The permission of an option is for each match, and not for the folder in which its pattern searches.
+      for (const path of this.#expand(named, word.names.slice(end), reach))
+        this.#addEntry(path, { ...word, reach: word.isOption === true ? { ...reach, named: path } : reach });
     }
   }
 
@@ -177,10 +179,11 @@ export class InputSet {
     if (this.#describe(path).entry === undefined) return [];
     // The folder of the entry travels, so a line for that folder is no decision.
     const isExcluded = this.context.isExcluded(path, getParent(path));
-    const isPrivate = (one: string): boolean =>
-      isExcluded ? this.#staysByChoice(one, reach) : this.#privateEntries.isPrivate(one, reach);
-    const targets = isPrivate(path) ? undefined : this.#pass(path, { left: linksMax });
-    if (targets?.every((target) => target === path || !isPrivate(target))) return targets;
+    const isPrivate = (one: string, granted: Reach): boolean =>
+      isExcluded ? this.#staysByChoice(one, granted) : this.#privateEntries.isPrivate(one, granted);
+    const targets = isPrivate(path, reach) ? undefined : this.#pass(path, { left: linksMax });
+    const ofTarget = { ...reach, hasClosed: false };
+    if (targets?.every((target) => target === path || !isPrivate(target, ofTarget))) return targets;
     if (!isExcluded) this.#privateContent.add(path);
     return [];
   }

@@ -156,4 +156,22 @@ describe('the transfer options alone', () => {
     const host = await createHost('true', `${setup}; ${link}`, { when: 'withoutMount', inputs: [folder] });
     await expect(host.run('x')).rejects.toThrow(`${folder}/link`);
   });
+
+  it.each([
+    ['d*', 'own/key', 'd/link'],
+    ['d*', 'own', 'own/key'],
+    ['d*/*', 'own/key', 'd/link'],
+  ])('send no private file through a link that the pattern %s reaches: %s', async (pattern, target, refused) => {
+    const setup = `mkdir own; touch own/key; chmod 600 own/key; ln -s ../${target} d/link`;
+    const host = await createHost('true', setup, { when: 'withoutMount', inputs: [pattern] });
+    await expect(host.run('x')).rejects.toThrow(refused);
+  });
+
+  it.each(['d', 'd*', 'd/*'])('send a link to a private file that travels anyway: %s', async (input) => {
+    const host = await createHost('cat d/link', `${closed}; ln -s own d/link`, {
+      when: 'withoutMount',
+      inputs: [input],
+    });
+    expect(await host.run('x')).toBe('2\n');
+  });
 });
