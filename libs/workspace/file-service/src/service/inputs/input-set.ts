@@ -33,6 +33,12 @@ interface SetContext extends InputContext {
   readonly isExcluded: (path: string, named?: string) => boolean;
 }
 
+/** A path without links, and the permissions that are left on the way by which a word has come there. */
+interface Place {
+  readonly path: string;
+  readonly reach: Reach;
+}
+
 type Use = Pick<InputWord, 'text' | 'opensFolder' | 'mayChange'> & { readonly reach: Reach };
 
 /**
@@ -80,10 +86,9 @@ export class InputSet {
     const patternAt = word.names.findIndex((name) => typeof name !== 'string');
     const end = patternAt < 0 ? word.names.length : patternAt;
     for (const named of this.#resolve(this.#folder, word.names.slice(0, end) as string[])) {
-      const reach = this.#privateEntries.findReach(named, word);
-      // The permission of an option is for each match, and not for the folder in which its pattern searches.
-      for (const path of this.#expand(named, word.names.slice(end), reach))
-        this.#addEntry(path, { ...word, reach: word.isOption === true ? { ...reach, named: path } : reach });
+      const start = { path: named, reach: this.#privateEntries.findReach(named, word) };
+      for (const { path, reach } of this.#expand(start, word.names.slice(end)))
+        this.#addEntry(path, { ...word, reach });
     }
   }
 
@@ -158,15 +163,20 @@ export class InputSet {
   }
 
   /** Like {@link #resolve}, for the names of a word from its first pattern on. */
-  #expand(from: string, names: readonly PathName[], reach: Reach): string[] {
-    let paths = [from];
+  #expand(start: Place, names: readonly PathName[]): Place[] {
+    let places = [start];
     for (const [at, name] of names.entries()) {
-      const folders = paths.filter((path) => this.#isFolder(path));
-      const matches = folders.flatMap((folder) => this.#match(folder, name).map((one) => join(folder, one)));
-      const useful = matches.filter((path) => at === names.length - 1 || this.#describe(path).entry?.kind !== 'file');
-      paths = [...new Set(useful.flatMap((path) => this.#enter(path, reach)))];
+      const folders = places.filter(({ path }) => this.#isFolder(path));
+      const matches = folders.flatMap(({ path, reach }) =>
+        this.#match(path, name).map((one) => ({ path: join(path, one), reach })),
+      );
+      const isLast = at === names.length - 1;
+      const useful = matches.filter(({ path }) => isLast || this.#describe(path).entry?.kind !== 'file');
+      const targets = useful.flatMap(({ path, reach }) => this.#enter(path, reach));
+      // Many links can lead to one folder, and each would multiply the work for the next name.
+      places = [...new Map(targets.map((place) => [JSON.stringify(place), place])).values()];
     }
-    return paths;
+    return places;
   }
 
   #match(folder: string, name: PathName): readonly string[] {
@@ -175,15 +185,18 @@ export class InputSet {
   }
 
   /** Returns where an entry leads that no word names itself. A private one stays, and needs a decision unless `.dasignore` lists it. */
-  #enter(path: string, reach: Reach): string[] {
+  #enter(path: string, reach: Reach): Place[] {
     if (this.#describe(path).entry === undefined) return [];
     // The folder of the entry travels, so a line for that folder is no decision.
     const isExcluded = this.context.isExcluded(path, getParent(path));
     const isPrivate = (one: string, granted: Reach): boolean =>
       isExcluded ? this.#staysByChoice(one, granted) : this.#privateEntries.isPrivate(one, granted);
     const targets = isPrivate(path, reach) ? undefined : this.#pass(path, { left: linksMax });
-    const ofTarget = { ...reach, hasClosed: false };
-    if (targets?.every((target) => target === path || !isPrivate(target, ofTarget))) return targets;
+    if (targets?.includes(path)) return [{ path, reach }];
+    // The permissions of a word end at a link, for its target and for everything below it.
+    const behindLink = { ...reach, hasClosed: false, hasSecretNames: false };
+    if (targets?.every((target) => !isPrivate(target, behindLink)))
+      return targets.map((target) => ({ path: target, reach: behindLink }));
     if (!isExcluded) this.#privateContent.add(path);
     return [];
   }
@@ -221,8 +234,8 @@ export class InputSet {
     const names = this.#readFolder(folder);
     this.#opened.set(folder, uses.add(key));
     for (const name of names)
-      for (const path of this.#enter(join(folder, name), use.reach)) {
-        this.#addEntry(path, use);
+      for (const { path, reach } of this.#enter(join(folder, name), use.reach)) {
+        this.#addEntry(path, { ...use, reach });
         const { stats } = this.walker.find(path);
         if (stats?.isFile() === true) this.context.snapshots.add(this.#describe(path).entry!, stats);
       }

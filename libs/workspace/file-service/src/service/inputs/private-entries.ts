@@ -37,7 +37,7 @@ export class PrivateEntries {
     const { zone } = this.describe(path);
     if (zone === 'hidden' || zone === 'private') return true;
     if (zone === 'software') return false;
-    // The person has chosen only the content of the named folder, and not what its links lead to.
+    // The person has chosen only the content of the named folder, and a pattern can leave it by `..`.
     const isContent = contains(named, path);
     if (!(isContent && hasSecretNames) && hasSecretName(relative(this.folder, path))) return true;
     if (isContent && hasClosed) return false;

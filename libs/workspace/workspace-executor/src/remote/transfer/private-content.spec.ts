@@ -161,10 +161,29 @@ describe('the transfer options alone', () => {
     ['d*', 'own/key', 'd/link'],
     ['d*', 'own', 'own/key'],
     ['d*/*', 'own/key', 'd/link'],
+    ['d*/*', 'own', 'own/key'],
+    ['d*/link', 'own', 'own/key'],
+    ['d*/*/*', 'own', 'own/key'],
+    ['d*/*/key', 'own', 'own/key'],
   ])('send no private file through a link that the pattern %s reaches: %s', async (pattern, target, refused) => {
     const setup = `mkdir own; touch own/key; chmod 600 own/key; ln -s ../${target} d/link`;
     const host = await createHost('true', setup, { when: 'withoutMount', inputs: [pattern] });
     await expect(host.run('x')).rejects.toThrow(refused);
+  });
+
+  it.each([
+    ['.docker/p*', 'ln -s ../config.json .docker/pub/link'],
+    ['.docker/l*', 'ln -s config.json .docker/link'],
+  ])('send no credentials through a link that the pattern %s reaches', async (pattern, link) => {
+    const setup = `mkdir -p .docker/pub; touch .docker/config.json; ${link}`;
+    const host = await createHost('true', setup, { when: 'withoutMount', inputs: [pattern] });
+    await expect(host.run('x')).rejects.toThrow('/link');
+  });
+
+  it('send a link to credentials that travel anyway', async () => {
+    const setup = 'mkdir .docker; echo 2 >.docker/config.json; ln -s config.json .docker/link';
+    const host = await createHost('cat .docker/link', setup, { when: 'withoutMount', inputs: ['.docker'] });
+    expect(await host.run('x')).toBe('2\n');
   });
 
   it.each(['d', 'd*', 'd/*'])('send a link to a private file that travels anyway: %s', async (input) => {
@@ -172,6 +191,12 @@ describe('the transfer options alone', () => {
       when: 'withoutMount',
       inputs: [input],
     });
+    expect(await host.run('x')).toBe('2\n');
+  });
+
+  it.each(['d', 'd*', 'd/*'])('send a link to a folder whose private files travel anyway: %s', async (input) => {
+    const setup = 'mkdir d/sub; echo 2 >d/sub/own; chmod 600 d/sub/own; ln -s sub d/link';
+    const host = await createHost('cat d/link/own', setup, { when: 'withoutMount', inputs: [input] });
     expect(await host.run('x')).toBe('2\n');
   });
 });
