@@ -1,5 +1,5 @@
 // Measures jobs that write files, next to another build: `node bench/flushes.mjs --other PATH/das [--runs 5]`.
-// With a build that does not flush, the ratio is the cost of the flushes (ADR 131).
+// With a build that does not flush, the ratio is the cost of the flushes (ADR 26).
 import { chmodSync, mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';

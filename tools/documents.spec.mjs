@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { it } from 'node:test';
 import { toAnchor } from '../docs/.vitepress/anchor.mjs';
 
@@ -14,8 +14,8 @@ const listFiles = (...patterns) =>
     .trim()
     .split('\n');
 
-/** The documents to check. The changelog and the decision records are omitted, because they describe earlier states. */
-const documents = listFiles('*.md').filter((file) => !/^(?:CHANGELOG\.md|docs\/adr\/)/.test(file));
+/** The documents to check. The changelog is omitted, because it describes earlier states. */
+const documents = listFiles('*.md').filter((file) => file !== 'CHANGELOG.md');
 const sources = listFiles('*.ts', '*.mts', '*.mjs', '*.py', '*.go', '*.yml');
 
 /**
@@ -68,6 +68,16 @@ it('every document and section that a comment names exists', () => {
       .flatMap((comment) => [...comment.matchAll(commentReferences)])
       .filter(([, path, anchor]) => !exists([path, anchor]))
       .map(([reference]) => `${file}: ${reference}`),
+  );
+  assert.deepEqual(missing, []);
+});
+
+it('every decision record that a file cites exists', () => {
+  const numbers = listFiles('docs/adr').map((file) => Number.parseInt(basename(file), 10));
+  const missing = [...documents, ...sources].flatMap((file) =>
+    [...read(file).matchAll(/\bADR (\d+)/g)]
+      .filter(([, number]) => !numbers.includes(Number(number)))
+      .map(([citation]) => `${file}: ${citation}`),
   );
   assert.deepEqual(missing, []);
 });

@@ -15,10 +15,10 @@ const files = execFileSync('git', ['ls-files', '--cached', '--others', '--exclud
 const readAll = (isSelected) => files.filter(isSelected).map(read).join('\n');
 const listWords = (text, pattern) => new Set(text.match(pattern));
 
-/** Decision records and the changelog describe earlier states. */
-const pages = files.filter((file) => file.endsWith('.md') && !/^(?:CHANGELOG\.md|docs\/adr\/)/.test(file));
+/** The changelog describes earlier states. */
+const pages = files.filter((file) => file.endsWith('.md') && file !== 'CHANGELOG.md');
 const isGenerated = (page) => /^<!-- (?:Do not edit|generated):/m.test(read(page));
-const isForUsers = (page) => /^(?:README\.md|docs\/(?!internals\/))/.test(page);
+const isForUsers = (page) => /^(?:README\.md|docs\/(?!internals\/|adr\/))/.test(page);
 
 const isSource = (file) => /\.(?:[cm]?[jt]sx?|py|sh|go|ya?ml|tpl|env|proto)$|(?:^|\/)(?:das|Dockerfile)$/.test(file);
 const isProduct = (file) => !/^(?:e2e|tools|bench)\/|\.spec\.|\/tests?\//.test(file);

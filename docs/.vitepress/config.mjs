@@ -49,7 +49,7 @@ export default defineConfig({
       options: {
         detailedView: true,
         miniSearch: { options: { tokenize }, searchOptions: { combineWith: 'AND' } },
-        // The search omits the decision records, because they can name commands and flags that no longer exist.
+        // The search omits the decision records, so that a user finds the guides first.
         _render: (text, page, markdown) => (page.relativePath.startsWith('adr/') ? '' : markdown.render(text, page)),
       },
     },

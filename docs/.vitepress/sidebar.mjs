@@ -1,4 +1,4 @@
-// The sidebar contains every page except the decision records, which describe earlier states. Its order follows the lists
+// The sidebar contains every page except the decision records, which have their own index. Its order follows the lists
 // in the nearest index.md; other pages follow by name.
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join, relative } from 'node:path';

@@ -1,4 +1,4 @@
-// Rewrites a chunk of the bundle, so that it computes imports and schemas at their first use (ADR 111). A command uses few of them.
+// Rewrites a chunk of the bundle, so that it computes imports and schemas at their first use (ADR 34). A command uses few of them.
 
 /** Rolldown writes the path of each module before its code. */
 const moduleComment = /^\/\/ (\S+\.[cm]?js)$/gm;

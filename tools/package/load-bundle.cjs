@@ -1,4 +1,4 @@
-// Loads the chunks of a bundle with V8's code cache (ADR 25). The build copies this file to `dist/`. It has only old syntax, so that an old
+// Loads the chunks of a bundle with V8's code cache (ADR 34). The build copies this file to `dist/`. It has only old syntax, so that an old
 // Node.js prints the error of `checkNode` and no SyntaxError.
 'use strict';
 const fs = require('fs');

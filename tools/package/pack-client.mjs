@@ -27,7 +27,7 @@ const schemas = {
 
 /**
  * Returns the conditions of an entry point. Node.js (`module-sync`) and bundlers (`module`) load the ES module also for `require`, so that
- * a program never has two copies of a class. Only a loader that cannot do this, such as Jest, gets CommonJS (ADR 87).
+ * a program never has two copies of a class. Only a loader that cannot do this, such as Jest, gets CommonJS (ADR 31).
  */
 function listConditions(name) {
   const module = `./node/${name}.js`;

@@ -21,7 +21,7 @@ export function formatDecisions() {
   const subjects = [...new Set(records.map(({ subject }) => subject))].sort();
   return joinBlocks(
     '# Decisions',
-    'Each record explains one decision that still holds, with its reasons and its consequences. Commands and settings can have other names today. Git keeps the records that were replaced.',
+    'Each record explains one subject of the design, with its reasons and its consequences.',
     subjects.map((subject) => [`## ${subject}`, listLines(subject).join('\n')]),
   );
 }

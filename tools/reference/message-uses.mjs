@@ -1,5 +1,5 @@
 // Finds the messages that a program handles and sends, by reading its compiled modules. A running service would show only the messages that
-// it happens to send. e2e/src/pages/messages.spec.ts compares the result with running services (ADR 143).
+// it happens to send. e2e/src/pages/messages.spec.ts compares the result with running services (ADR 21).
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import ts from 'typescript';

@@ -1,5 +1,5 @@
 // `nx serve SERVICE`: runs one service in this terminal, with a debugger port, and restarts it after each edit of its source. A temporary
-// node on this machine runs all other services. Ctrl-C stops everything (ADR 143).
+// node on this machine runs all other services. Ctrl-C stops everything (ADR 21).
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';

@@ -51,6 +51,6 @@ function startScope(env: Env): Promise<string> {
   return run(env, 'busctl', ['--user', 'call', ...manager, 'StartTransientUnit', 'ssa(sv)a(sa(sv))', ...values]);
 }
 
-/** The current folder may be a download, so a relative entry of PATH must not lead there (ADR 101). */
+/** The current folder may be a download, so a relative entry of PATH must not lead there (ADR 24). */
 const run = async (env: Env, program: string, args: readonly string[]): Promise<string> =>
   (await promisify(execFile)(program, args, { env, cwd: '/' })).stdout;

@@ -1,6 +1,6 @@
 /*
  * Node.js sets O_NONBLOCK on a standard stream that is a pipe or a socket. All processes that have inherited the stream share this flag, so
- * their reads and writes would fail with EAGAIN (ADR 140).
+ * their reads and writes would fail with EAGAIN.
  */
 import { constants, openSync, readFileSync, readlinkSync, write } from 'node:fs';
 import { Socket } from 'node:net';

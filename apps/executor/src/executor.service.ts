@@ -9,7 +9,7 @@ import { WorkersService } from './workers/workers.service.js';
 
 /**
  * Shuts the executor down. The modules cannot do that themselves, because Nest would stop them in the reverse order of their start. The
- * workers start first, but they must exit before their bundles are deleted and their files are flushed (ADR 153).
+ * workers start first, but they must exit before their bundles are deleted and their files are flushed (ADR 21).
  */
 @Injectable()
 export class ExecutorService implements OnModuleDestroy {

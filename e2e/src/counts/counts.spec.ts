@@ -1,5 +1,5 @@
 // @tier ci
-// The gate of counts (ADR 111). Times vary too much for a test, so it counts the work that causes them.
+// The gate of counts (ADR 34). Times vary too much for a test, so it counts the work that causes them.
 import { randomBytes } from 'node:crypto';
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -1,5 +1,5 @@
 // @tier ci
-// Counts what decides the speed-up of the original job (ADR 132). `bench/speedup.mjs` measures its time.
+// Counts what decides the speed-up of the original job (ADR 2). `bench/speedup.mjs` measures its time.
 import { runVirtualJob } from '@das/scheduler/testing';
 import { clusterForTests, script, until } from '../support/harness.js';
 import { countRole } from '../support/processes.js';

@@ -1,6 +1,6 @@
 // @tier release
 // @needs oldest-release
-// The real version 0.3.0 runs two jobs until its node is killed. This version then continues in the same home (ADR 161).
+// The real version 0.3.0 runs two jobs until its node is killed. This version then continues in the same home (ADR 19).
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { readState } from '@das/cluster-home';

@@ -43,8 +43,8 @@ it('no page reads the token from the default home, because DAS_HOME can name ano
 });
 
 describe('the command line accepts the commands and options of', () => {
-  // Decision records and the changelog describe earlier states.
-  it.each(listPages('*.md', ':!docs/adr', ':!CHANGELOG.md'))('%s', async (page) => {
+  // The changelog describes earlier states.
+  it.each(listPages('*.md', ':!CHANGELOG.md'))('%s', async (page) => {
     const text = readPage(page);
     const scripts = listBlocks(text).filter(({ language, code }) => language === 'sh' && !code.startsWith('$ '));
     const complete = [...scripts.map(({ code }) => code), ...listSteps(text).map(({ command }) => command)];

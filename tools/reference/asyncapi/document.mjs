@@ -1,4 +1,4 @@
-// Generates the AsyncAPI document of the bus from the contracts and from their uses in the services (ADR 173).
+// Generates the AsyncAPI document of the bus from the contracts and from their uses in the services (ADR 21).
 import * as contracts from '../../../libs/foundation/contracts/dist/index.js';
 import { listDeclarations, listUses } from './declarations.mjs';
 import { SchemaCollector } from './schemas.mjs';

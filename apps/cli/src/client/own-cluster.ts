@@ -47,7 +47,7 @@ interface Caller {
 }
 
 /**
- * Returns whether the nodes of a cluster may get the user's files and variables (ADR 104). `cluster` is the ID that it has claimed. Reads
+ * Returns whether the nodes of a cluster may get the user's files and variables (ADR 29). `cluster` is the ID that it has claimed. Reads
  * only small files, and sends no request. @throws HomeAccessError.
  */
 export async function isTrusted(caller: Caller, client: ClusterClient, cluster: string): Promise<boolean> {

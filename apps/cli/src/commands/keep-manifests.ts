@@ -1,4 +1,4 @@
-/* A program in another language writes no workspace manifest itself. It starts `das keep-manifests`, and sends one request per line (ADR 87). */
+/* A program in another language writes no workspace manifest itself. It starts `das keep-manifests`, and sends one request per line (ADR 31). */
 import { createInterface } from 'node:readline';
 import { abandonJob } from '@das/api-client';
 import { isJobEnded } from '@das/contracts';

@@ -1,6 +1,6 @@
 /*
  * A program copies its environment files into its variables, and the variables do not show their source afterwards. So the job of
- * such a program stays on this machine, until its options say what other machines may get (ADR 157).
+ * such a program stays on this machine, until its options say what other machines may get (ADR 29).
  */
 import { relative } from 'node:path';
 import { api } from '@das/contracts';

@@ -1,4 +1,4 @@
-/* Stores the paths that the items of a job name, before the cluster gets the items (ADR 122). */
+/* Stores the paths that the items of a job name, before the cluster gets the items (ADR 29). */
 import { statSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { type CommandSpec, type FileItem, limits } from '@das/contracts';

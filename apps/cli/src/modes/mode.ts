@@ -24,7 +24,7 @@ export type OldCommand = Pick<CommandSpec, 'run' | 'words'>;
 
 /** The two ways to submit a job: as a workspace job, or as a sandbox job. All methods throw UsageError, and the errors of requests. */
 export interface JobMode {
-  /** A workspace job ends with its client, and belongs to a series (ADR 121). */
+  /** A workspace job ends with its client, and belongs to a series (ADR 26). */
   readonly isWorkspaceJob: boolean;
   /** Reads the script, program or command. */
   resolveProgram(words: readonly string[], plan: ProgramPlan): Promise<Program>;

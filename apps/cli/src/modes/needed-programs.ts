@@ -1,4 +1,4 @@
-/* Says which programs a machine needs for the command of a workspace job (ADR 138). */
+/* Says which programs a machine needs for the command of a workspace job (ADR 30). */
 import { findShellProgram } from '@das/platform/basics';
 import { type WorkspaceManifest, listNamedPrograms } from '@das/local-workspaces';
 import { findHostOnlyProgram, isOfShell } from '../input/run-line/first-word.js';

@@ -50,7 +50,7 @@ import { ForegroundService } from './serving/foreground.js';
 import type { ServedJob } from './serving/served-job.js';
 import { tidyJobs } from './tidy.js';
 
-/** Leaves the files and the variables of a job on this machine, and writes the workspace manifest with which its nodes run the job (ADR 82). */
+/** Leaves the files and the variables of a job on this machine, and writes the workspace manifest with which its nodes run the job (ADR 25). */
 export class WorkspaceMode implements JobMode {
   readonly isWorkspaceJob = true;
   readonly #manifests: ManifestFolder;
@@ -243,7 +243,7 @@ export class WorkspaceMode implements JobMode {
     await endManifest(this.#manifests, id, { ...ending, log: await endLog(this.#manifests, manifest, this.#joblog) });
   }
 
-  /** With `--host-programs`, a folder of `--write` outside the working directory is one of the hosts (ADR 155). */
+  /** With `--host-programs`, a folder of `--write` outside the working directory is one of the hosts (ADR 30). */
   #listOwnWritable({ write = [], hostPrograms }: JobOptions & { hostPrograms?: HostPrograms }): readonly string[] {
     return write.filter((path) => hostPrograms?.when !== 'always' || path.startsWith(`${this.source.io.cwd}/`));
   }

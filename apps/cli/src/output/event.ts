@@ -36,7 +36,7 @@ export function parseLogLine(line: string): { node?: string; source?: string; li
   return node === undefined || source === undefined || text === undefined ? { line } : { node, source, line: text };
 }
 
-/** Returns the notes that name the items of a job that have run a second time. Only a workspace job with a command has them (ADR 102). */
+/** Returns the notes that name the items of a job that have run a second time. Only a workspace job with a command has them (ADR 26). */
 export async function readRepeatNotes(client: ClusterClient, job: JobView): Promise<string[]> {
   const notes: string[] = [];
   if (job.workspace === undefined || job.outputFormat === undefined) return notes;

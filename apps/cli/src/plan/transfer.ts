@@ -4,7 +4,7 @@ import { UsageError } from '../core/parse.js';
 import { spellItem } from '../core/syntax/placeholders.js';
 import type { MachineFlags } from './machines.js';
 
-/** The flags that permit hosts to use their own programs (ADR 138). */
+/** The flags that permit hosts to use their own programs (ADR 30). */
 export interface TransferFlags
   extends Pick<GnuSettings, 'transferFiles' | 'itemOptions'>, Pick<MachineFlags, 'sshlogin' | 'sshloginfile'> {
   readonly hostPrograms?: boolean | undefined;

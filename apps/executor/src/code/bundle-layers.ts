@@ -14,7 +14,7 @@ export interface CodeFolders {
   readonly release: () => void;
 }
 
-/** The layers of bundles on this node: their npm packages, which are unpacked once for all versions of the code (ADR 165). */
+/** The layers of bundles on this node: their npm packages, which are unpacked once for all versions of the code (ADR 9). */
 export class BundleLayers {
   /** `mergedFolder` must be on the file system of the caches. */
   constructor(

@@ -31,7 +31,7 @@ interface RunningItem extends Record<OutputStream, StreamCollector> {
   log?: ItemLog;
 }
 
-/** Collects what the commands of one attempt write, until their items are reported (ADR 97). */
+/** Collects what the commands of one attempt write, until their items are reported (ADR 24). */
 export class ItemOutputs {
   readonly #items = new Map<number, RunningItem>();
   #failedInlineBytes = 0;

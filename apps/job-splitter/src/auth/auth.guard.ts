@@ -43,7 +43,7 @@ interface Entrance {
 const retries: readonly unknown[] = [api.retryJob, api.retryJobOverNats];
 
 /**
- * Checks the credential, the scope and the owner of the job for each request over REST, NATS and gRPC (ADR 65). The guard is global, so an
+ * Checks the credential, the scope and the owner of the job for each request over REST, NATS and gRPC (ADR 14). The guard is global, so an
  * operation is open only if it has the scope `open`.
  */
 @Injectable()

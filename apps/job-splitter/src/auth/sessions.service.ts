@@ -27,7 +27,7 @@ export interface Session {
 
 const createSecret = (): string => Buffer.from(createRandomKey(32)).toString('base64url');
 
-/** The sessions of browsers, and the tickets that open them (ADR 32). All methods throw the faults of the store. */
+/** The sessions of browsers, and the tickets that open them (ADR 14). All methods throw the faults of the store. */
 @Injectable()
 export class SessionsService {
   /** The latest state of each session, by its hash. `until` is on the monotonic clock. */

@@ -29,7 +29,7 @@ const executorSearchMsMax = serviceReplyMsMax + 3_000;
 const executorHealth = defineHealth('executor');
 
 /**
- * Finds missing services by sending them the requests that the API needs anyway (ADR 174). So a replacement of a service needs no further
+ * Finds missing services by sending them the requests that the API needs anyway (ADR 21). So a replacement of a service needs no further
  * message, and a service that has exited is noticed at once, because the broker reports a request without a subscriber.
  */
 @Injectable()

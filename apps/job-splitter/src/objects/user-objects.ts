@@ -3,7 +3,7 @@ import type { JobId } from '@das/kernel';
 import { type ObjectClient, checkOutput, createObjectNotFoundFault } from '@das/objects';
 import { type Identity, getVisibleOwner } from '../shared/caller.js';
 
-/** The only way from a request to the stored objects. The object of another user looks like an object that is not stored (ADR 81). */
+/** The only way from a request to the stored objects. The object of another user looks like an object that is not stored (ADR 14). */
 export class UserObjects {
   constructor(private readonly all: ObjectClient) {}
 

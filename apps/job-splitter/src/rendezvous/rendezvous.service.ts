@@ -30,7 +30,7 @@ const servedJobsMax = 4_096;
 
 type Outcome = ReplyOf<typeof openFileStream>;
 
-/** Gives the nodes of a job streams to the file service that polls at this node (ADR 108). */
+/** Gives the nodes of a job streams to the file service that polls at this node (ADR 27). */
 @Injectable()
 export class RendezvousService implements OnModuleInit, OnModuleDestroy {
   readonly #jobs = new Map<JobId, { readonly served: ServedJob; readonly cancels: readonly Cancel[] }>();

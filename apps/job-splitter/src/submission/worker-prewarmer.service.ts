@@ -13,7 +13,7 @@ function usesFreshWorkers(spec: JobSpec): boolean {
   return getMode(spec) === 'sandbox' && gpus === 0 && (venv ?? read ?? write ?? placement) === undefined;
 }
 
-/** Lets the nodes start workers while a job is split or uploaded, so that its first parts do not wait for them (ADR 132). */
+/** Lets the nodes start workers while a job is split or uploaded, so that its first parts do not wait for them. */
 @Injectable()
 export class WorkerPrewarmerService {
   /** Time of the last announcement for each kind of worker (monotonic ms). */

@@ -1,4 +1,4 @@
-/* Decides which jobs may use the same workers (ADR 162). */
+/* Decides which jobs may use the same workers (ADR 7). */
 import { createHash } from 'node:crypto';
 import { type JobSpec, type StoredOptions, createFieldFault, getMode } from '@das/contracts';
 

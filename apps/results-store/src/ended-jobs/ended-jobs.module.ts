@@ -4,7 +4,7 @@ import { ConsumerGroupsRepository } from './consumer-groups.repository.js';
 import { EndedJobsController } from './ended-jobs.controller.js';
 import { EndedJobsRepository } from './ended-jobs.repository.js';
 
-/** The stream of each user's ended jobs (ADR 146), and its consumer groups (ADR 168). */
+/** The stream of each user's ended jobs, and its consumer groups (ADR 33). */
 @Module({
   controllers: [EndedJobsController, ConsumerGroupsController],
   providers: [EndedJobsRepository, ConsumerGroupsRepository],

@@ -9,7 +9,7 @@ import type { MetricTotalsEntity } from './metric.entity.js';
 
 type JobMetrics = ReplyOf<typeof readJobMetrics>;
 
-/** Keeps the totals behind the metrics of jobs, and reads the metrics of the whole cluster (ADR 171). */
+/** Keeps the totals behind the metrics of jobs, and reads the metrics of the whole cluster (ADR 22). */
 @Injectable()
 export class MetricsRepository {
   readonly #turns = pLimit(1);

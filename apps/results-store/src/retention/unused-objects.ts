@@ -13,7 +13,7 @@ const deletedGraceMs = 30_000;
 /**
  * Lets the objects and the bundle of a job expire soon. {@link deleteObjects} still keeps those that another job refers to. The next request
  * that finds such an object restores its full lifetime. With `keepsLayer`, the layer of the bundle gets that lifetime at once, because the
- * next version of the application will need it (ADR 165).
+ * next version of the application will need it (ADR 9).
  */
 export async function expireObjects(
   entities: EntityManager,

@@ -38,7 +38,7 @@ const ofNode = {
   alerts: gauge('das.alerts.active', '{alert}', 'Active alerts of the whole cluster, by code.'),
 };
 
-/** These come from the database (ADR 171). */
+/** These come from the database (ADR 22). */
 const ofCluster = {
   ended: counter('das.jobs.ended', '{job}', 'Ended jobs, by state.'),
   lastEnd: gauge('das.jobs.last_end.timestamp', 's', 'When the last job ended, by state.'),

@@ -1,4 +1,4 @@
-/* Finds the environment files from which a program can have loaded its variables (ADR 157). All functions throw file system errors. */
+/* Finds the environment files from which a program can have loaded its variables (ADR 29). All functions throw file system errors. */
 import { type Dirent, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { decodeExactly, encodeExactly } from '@das/bundles';

@@ -1,4 +1,4 @@
-/* Selects the files of one npm package. No import has asked for most of them, so the rules for unnamed files apply (ADR 148). */
+/* Selects the files of one npm package. No import has asked for most of them, so the rules for unnamed files apply (ADR 30). */
 import { readFileSync, readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { defaultRules, ignoreFile, mapPaced, yieldIfDue } from '@das/bundles';

@@ -6,7 +6,7 @@ import { fallbackReasonSchema } from './values/remote/fallback-reason.js';
 
 /*
  * The entry point `@das/contracts/file-protocol`: the requests of a node that runs a job remotely to the file service of the submitter
- * (ADR 108). Neither side trusts the other, so both parse every message with these schemas.
+ * (ADR 27). Neither side trusts the other, so both parse every message with these schemas.
  */
 
 /** A file travels, and is cached, in extents of this size (bytes). */
@@ -107,7 +107,7 @@ const set = z.object({
 /** `dataBytes` is the size of all pieces of the change. */
 const written = { path, set, dataBytes: bytes };
 
-/** One entry in the log of a part (ADR 106). A path means what it means after the earlier entries. */
+/** One entry in the log of a part (ADR 28). A path means what it means after the earlier entries. */
 export const fileChangeSchema = z.discriminatedUnion('kind', [
   /** A condition for the state before the log. Without `seen`, the name must be free. */
   z.object({
@@ -117,7 +117,7 @@ export const fileChangeSchema = z.discriminatedUnion('kind', [
     keepsOld: z
       .literal(true)
       .optional()
-      .describe('no process may have the file open, and the service saves this version (ADR 150)'),
+      .describe('no process may have the file open, and the service saves this version (ADR 30)'),
   }),
   /** An existing folder is used as it is. */
   z.object({ kind: z.literal('folder'), path, mode }),
@@ -178,7 +178,7 @@ const partItems = {
 
 export const fileRequestSchema = z.discriminatedUnion('ask', [
   z.object({ ask: z.literal('describe'), arch: z.string().max(32) }),
-  /** Precedes each part (ADR 125). The last three fields are guesses, which the reply may omit. */
+  /** Precedes each part (ADR 28). The last three fields are guesses, which the reply may omit. */
   z.object({
     ask: z.literal('begin'),
     changing: several(path).describe(
@@ -189,12 +189,12 @@ export const fileRequestSchema = z.discriminatedUnion('ask', [
     inputs: several(path).describe('the `paths` whose content is wanted, if it is small'),
     folders: z.array(path).max(guessedFoldersMax).describe('as for `attributes`'),
   }),
-  /** Returns what the items name, for a host without a mount (ADR 138). The paths ascend, and begin after `after`. */
+  /** Returns what the items name, for a host without a mount (ADR 30). The paths ascend, and begin after `after`. */
   z.object({ ask: z.literal('inputs'), ...partItems, after: path.optional() }),
-  /** Returns those of the `paths` that a transfer option names as an input of the items, and that `--return` does not name (ADR 149). */
+  /** Returns those of the `paths` that a transfer option names as an input of the items, and that `--return` does not name (ADR 30). */
   z.object({ ask: z.literal('sentInputs'), ...partItems, paths: several(path) }),
   /**
-   * Returns the changes of the project that a host gets besides these inputs (ADR 148). The fields come from the previous reply. While the
+   * Returns the changes of the project that a host gets besides these inputs (ADR 30). The fields come from the previous reply. While the
    * submitter is asked about private files, the reply is `done` with `isPending`.
    */
   z.object({ ask: z.literal('project'), feed: z.string().max(64).optional(), revision: z.int().min(0) }),
@@ -221,7 +221,7 @@ export const fileRequestSchema = z.discriminatedUnion('ask', [
     mayCompress: z.boolean().optional(),
   }),
   z.object({ ask: z.literal('attributes'), path }),
-  /** Writes a page of an upload into the storage of the submitter (ADR 126). After `refused`, the node sends it to the store. */
+  /** Writes a page of an upload into the storage of the submitter (ADR 16). After `refused`, the node sends it to the store. */
   z.object({
     ask: z.literal('page'),
     key: storageKeySchema,
@@ -263,7 +263,7 @@ export const remoteSettingsSchema = z.object({
   gid: z.int().min(0),
   umask: mode,
   limits: z.record(z.string().max(16), z.tuple([limit, limit])),
-  /** The folders of software that the workers of a node may share (ADR 109). Some can be missing. */
+  /** The folders of software that the workers of a node may share (ADR 27). Some can be missing. */
   sharedFolders: z.array(path).max(sharedFoldersMax),
   /** The texts that replace /etc/passwd and /etc/group. */
   accounts: z.object({ passwd: z.string().max(8_192), group: z.string().max(8_192) }),
@@ -290,7 +290,7 @@ export const remoteSettingsSchema = z.object({
 });
 export type RemoteSettings = z.infer<typeof remoteSettingsSchema>;
 
-/** The submitter is asked about a path, or has allowed it since the part began. The node returns the part without a refusal (ADR 139). */
+/** The submitter is asked about a path, or has allowed it since the part began. The node returns the part without a refusal (ADR 29). */
 const isPending = z.literal(true).optional();
 
 export const fileReplySchema = z.discriminatedUnion('answer', [

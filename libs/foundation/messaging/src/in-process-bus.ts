@@ -36,7 +36,7 @@ export class LocalHandlers {
 
 /**
  * Delivers a request within this process if the handler of the request runs here. Sends all other messages through `bus`. The services of a
- * node usually share one process, so most of their requests need no server (docs/adr/0015-requests-within-a-process.md).
+ * node usually share one process, so most of their requests need no server (docs/adr/0012-the-message-bus.md).
  * If the connection to the NATS server is lost, requests within this process fail too. Otherwise, a disconnected node could continue to act
  * as leader.
  */

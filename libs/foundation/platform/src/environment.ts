@@ -8,7 +8,7 @@ import type { Env } from './config.js';
 export const readEnvironment = (): Env => ({ ...process.env });
 
 /**
- * Returns the words by which `ps` shows a process, such as `das: node-1: executor` (ADR 118). Without `node`, the process belongs to the node
+ * Returns the words by which `ps` shows a process, such as `das: node-1: executor`. Without `node`, the process belongs to the node
  * of this process, if there is one.
  */
 export const formatProcessTitle = (role: string, node = process.env['DAS_NODE']): string =>

@@ -1,4 +1,4 @@
-/* Selects the flags of Node.js that a worker inherits from the program that has submitted its job (ADR 156). */
+/* Selects the flags of Node.js that a worker inherits from the program that has submitted its job (ADR 6). */
 
 /** The flags that concern only the original process. Each also stands for the longer flags that begin with it, such as `--inspect-brk`. */
 const ownFlags = [

@@ -116,7 +116,7 @@ END
     done
   }
 
-  # Starts the login shell as `ssh HOST` would, and lets it run SETUP (ADR 151). Sets das_interactive to its variables, or else das_problem.
+  # Starts the login shell as `ssh HOST` would, and lets it run SETUP (ADR 30). Sets das_interactive to its variables, or else das_problem.
   # The shell gets no terminal. So a prompt cannot wait, and tmux cannot attach to a session of the person.
   read_login() {
     das_interactive= das_problem=ended das_seconds=${LOGIN_SECONDS:-30}

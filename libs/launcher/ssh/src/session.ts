@@ -1,4 +1,4 @@
-/* A further session on the connection of a host, for the stream of one job (ADR 127). */
+/* A further session on the connection of a host, for the stream of one job (ADR 20). */
 import { spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { formatShellWords } from '@das/kernel';

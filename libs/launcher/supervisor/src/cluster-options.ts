@@ -121,7 +121,7 @@ export function findLocalUrl(options: ClusterOptions, rest: string | undefined):
   return url === rest ? undefined : url;
 }
 
-/** Returns whether this is a loopback cluster (ADR 112): its API also accepts plain HTTP, and its NATS also accepts the token. */
+/** Returns whether this is a loopback cluster (ADR 13): its API also accepts plain HTTP, and its NATS also accepts the token. */
 export const isLoopbackCluster = (options: ClusterOptions): boolean =>
   isPrivate(options) && needsAuthority(options) && !requiresTls(options);
 

@@ -16,7 +16,7 @@ interface Parts {
 }
 
 /**
- * Follows the address of this machine. While the address in `bind` is missing, the cluster works on loopback (ADR 112). If a host name or
+ * Follows the address of this machine. While the address in `bind` is missing, the cluster works on loopback. If a host name or
  * a wildcard gets another address, the nodes restart. The user must change an IP address in `bind`.
  */
 export class AddressFollower {

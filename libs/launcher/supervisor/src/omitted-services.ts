@@ -1,4 +1,4 @@
-/* A user leaves a service out of DAS_NODE_SERVICES to run another program in its place (ADR 143). */
+/* A user leaves a service out of DAS_NODE_SERVICES to run another program in its place (ADR 21). */
 import { type ServiceName, serviceNames, settingNames } from '@das/contracts';
 import { formatAddress, toLocalHost } from '@das/kernel';
 import { type Env, StartError, hasRestTls } from '@das/platform/basics';

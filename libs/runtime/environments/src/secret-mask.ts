@@ -1,7 +1,7 @@
 import type { Failure, Variables } from '@das/contracts';
 import { listSecretSpellings, maskedNamesVariable, secretPieceChars } from '@das/kernel';
 
-/** Returns the variable that lets the script of a pool mask the same values in the errors that it returns as results (ADR 157). */
+/** Returns the variable that lets the script of a pool mask the same values in the errors that it returns as results (ADR 29). */
 export const nameMaskedVariables = (names: readonly string[]): Variables =>
   names.length === 0 ? {} : { [maskedNamesVariable]: names.join(' ') };
 

@@ -1,4 +1,4 @@
-"""Gives a local worker the priorities and the processors of its submitter (ADR 140)."""
+"""Gives a local worker the priorities and the processors of its submitter (ADR 25)."""
 
 from __future__ import annotations
 

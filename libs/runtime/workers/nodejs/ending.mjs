@@ -1,6 +1,6 @@
 /**
  * Ends a worker whose script has called `process.exit` or has left an error uncaught. Its state may be broken, so it takes no new item. But
- * its running items finish, because the cause can be an earlier item (ADR 156).
+ * its running items finish, because the cause can be an earlier item (ADR 6).
  */
 import { messages } from './channel.mjs';
 import { ExitRequest, Unfinished, describe } from './failures.mjs';

@@ -1,5 +1,5 @@
 /**
- * Lets Node.js load a script and its modules (ADR 145). It adds only what Node.js lacks: the module `das`, the submitted text of the entry
+ * Lets Node.js load a script and its modules (ADR 9). It adds only what Node.js lacks: the module `das`, the submitted text of the entry
  * file, and TypeScript. `require` and `import` share one instance of each module.
  */
 import { readFileSync } from 'node:fs';

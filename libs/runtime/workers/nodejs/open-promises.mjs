@@ -1,6 +1,6 @@
 /**
  * Finds the promises of a script that can never settle, because the callback that should have settled them has thrown an error. The error
- * does not say to which item it belongs. But if a promise has become unreachable, the garbage collector proves that (ADR 156).
+ * does not say to which item it belongs. But if a promise has become unreachable, the garbage collector proves that (ADR 6).
  */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';

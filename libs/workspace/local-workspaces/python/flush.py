@@ -1,4 +1,4 @@
-"""Writes the files of ended items to the disk, and records this in their intents (ADR 131).
+"""Writes the files of ended items to the disk, and records this in their intents (ADR 26).
 `src/manifests/flusher.ts` sends the messages. The process flushes once more when its input ends, so it also does that
 for a node that was killed."""
 

@@ -1,4 +1,4 @@
-/* Reads what attempts have finished without a commit. A local node writes a journal, and a remote node leaves a record (ADR 129). */
+/* Reads what attempts have finished without a commit. A local node writes a journal, and a remote node leaves a record (ADR 26). */
 import type { Range } from '@das/contracts';
 import { tryOr } from '@das/kernel';
 import { splitRecordedRows } from './core/journal/recorded-part.js';

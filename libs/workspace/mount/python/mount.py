@@ -1,4 +1,4 @@
-"""The root folder of one remote worker (ADR 83). Three processes take part:
+"""The root folder of one remote worker (ADR 27). Three processes take part:
 
 - The daemon (`server.py`) stays in the namespaces of the node. It answers the FUSE requests of the kernel.
 - The init (`init.py`) is the first process of the new namespaces. It mounts, and waits for the worker.

@@ -30,7 +30,7 @@ export interface MountPlan {
   readonly env: Readonly<Record<string, string>>;
   readonly folder: string;
   readonly umask: number;
-  /** No removal returns, so the mount logs the rename of an existing file as a new file (ADR 149). */
+  /** No removal returns, so the mount logs the rename of an existing file as a new file (ADR 30). */
   readonly keepsInputs?: true | undefined;
   /** The IDs that the worker sees. */
   readonly uid: number;

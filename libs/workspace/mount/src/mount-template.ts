@@ -26,7 +26,7 @@ export const createEndedError = (errors: string): NotStartedError =>
   new NotStartedError(`its FUSE server has ended: ${errors.trim().slice(-errorChars) || 'it was killed'}`);
 
 /**
- * Forks the daemons of mounts from one interpreter, which starts with the first of them (ADR 124). It receives nothing of a job. The mounts
+ * Forks the daemons of mounts from one interpreter, which starts with the first of them (ADR 7). It receives nothing of a job. The mounts
  * do not depend on it, and the next fork replaces it if it has exited.
  */
 export class MountTemplate {

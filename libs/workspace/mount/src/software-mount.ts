@@ -21,7 +21,7 @@ export interface SoftwareMountOptions {
   readonly onFree: (mount: SoftwareMount) => void;
 }
 
-/** One daemon that serves the folders of software to several workers of one job at a time (ADR 109). */
+/** One daemon that serves the folders of software to several workers of one job at a time (ADR 27). */
 export class SoftwareMount {
   /** Resolves when the processes and the files of the mount are gone. */
   readonly ended: Promise<void>;

@@ -27,7 +27,7 @@ interface JobMounts {
   turn: Promise<unknown>;
 }
 
-/** The software mounts of one node. A mount outlives its job, and can serve the next job of the same user and profile (ADR 109). */
+/** The software mounts of one node. A mount outlives its job, and can serve the next job of the same user and profile (ADR 27). */
 export class SoftwareMounts {
   readonly #jobs = new Map<string, JobMounts>();
   /** The key of each mount. It contains all that the mount depends on, apart from its answers. */

@@ -19,7 +19,7 @@ for name, finder in list(sys.modules.items()):
 
 /**
  * Returns the Python interpreters of a job, and the places from which they import. It is best to ask them, because shims, venvs and
- * distributions each have their own layout. But the folder of the job may be a download (ADR 101). So only an interpreter that the job
+ * distributions each have their own layout. But the folder of the job may be a download (ADR 24). So only an interpreter that the job
  * starts runs there. One on PATH runs in `/`, and any other one does not run. @throws file system errors.
  */
 export async function askPythons(

@@ -1,4 +1,4 @@
-/* Finds the places of a job on this machine, for the table of paths (ADR 122). All functions throw file system errors. */
+/* Finds the places of a job on this machine, for the table of paths (ADR 29). All functions throw file system errors. */
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, isAbsolute, join, parse, resolve } from 'node:path';
 import { getUserFolder } from '@das/platform/basics';

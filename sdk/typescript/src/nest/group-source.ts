@@ -10,7 +10,7 @@ type Grant = NonNullable<ReplyOf<typeof api.acquireGroupLease>['lease']>;
 const describeFilter = (filter: string | null): string =>
   filter === null ? 'all jobs' : `the jobs with the name ${JSON.stringify(filter)}`;
 
-/** The jobs of a consumer group (ADR 168). It yields jobs only while this replica has the lease. */
+/** The jobs of a consumer group (ADR 33). It yields jobs only while this replica has the lease. */
 export class GroupSource implements JobEndedSource {
   readonly #subject: string;
   readonly #filter: string | null;

@@ -22,7 +22,7 @@ interface Message extends Annotated {
 }
 
 /**
- * A process of `das keep-manifests` (ADR 87). A manifest is a private file that shows the nodes of this user who wants a workspace job. The
+ * A process of `das keep-manifests` (ADR 31). A manifest is a private file that shows the nodes of this user who wants a workspace job. The
  * process writes the manifests of this program, serves the files of its jobs to other machines, and cancels them when its input ends.
  */
 export class ManifestWriter {

@@ -4,7 +4,7 @@ import type { Env } from './discovery.js';
 /** A worker publishes its module `das` under this key. */
 const workerKey = Symbol.for('das-node.worker');
 
-/** The job whose item starts another job. That item lends its slot to the new job (ADR 164). */
+/** The job whose item starts another job. That item lends its slot to the new job (ADR 4). */
 export interface ParentJob {
   /** The option `origin` of the new job. It is absent outside a worker. */
   readonly options: { readonly origin?: Origin };

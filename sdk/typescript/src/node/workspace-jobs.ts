@@ -132,7 +132,7 @@ function describeInheritance({ options, lifetime }: Launch, processContext: Proc
   };
 }
 
-/** Returns the facts from which `das` decides whether the job may leave this machine (ADR 157). */
+/** Returns the facts from which `das` decides whether the job may leave this machine (ADR 29). */
 function describeProgram({ options }: Launch): ProgramFacts {
   return { ...readProgramSources(), nodeNames: options.placement?.['name'], hosts: options.hosts };
 }

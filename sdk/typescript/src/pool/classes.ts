@@ -1,4 +1,4 @@
-/* The classes whose instances can travel between a program and its workers (ADR 167). A browser loads this file too. */
+/* The classes whose instances can travel between a program and its workers (ADR 32). A browser loads this file too. */
 import { findBuiltInBase } from './prototypes.js';
 
 /** The options of {@link registerClass}. */

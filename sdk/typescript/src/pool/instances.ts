@@ -1,5 +1,5 @@
 /*
- * Converts the instances of registered classes to records and back. Jobs store these records, so later versions must read them (ADR 167).
+ * Converts the instances of registered classes to records and back. Jobs store these records, so later versions must read them (ADR 32).
  * Thrown errors are converted leniently, because a refusal would hide the actual failure.
  */
 import { type Registration, findClassByName, findClassOf, isReplaced } from './classes.js';

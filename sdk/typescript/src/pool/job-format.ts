@@ -1,5 +1,5 @@
 /*
- * The format of the jobs of `Pool.submit` (ADR 166). The cluster keeps such a job across deployments, so a later version of this package must
+ * The format of the jobs of `Pool.submit` (ADR 31). The cluster keeps such a job across deployments, so a later version of this package must
  * still read it. A browser loads this file too.
  */
 import type { JobView } from '@das/contracts';

@@ -1,6 +1,6 @@
 /*
  * The cluster stores the error of a call, and an error often quotes a setting, such as the URL of a database. So the worker masks the values
- * of the option `env`, and says where they were. The client has these values, and gives its caller the original error (ADR 157).
+ * of the option `env`, and says where they were. The client has these values, and gives its caller the original error (ADR 29).
  */
 import { listSecretSpellings, maskedNamesVariable, secretPieceChars } from '@das/kernel';
 import { stringify } from 'devalue';

@@ -29,7 +29,7 @@ export interface SessionListeners {
 }
 
 /**
- * A session is one open job of a pool (ADR 147). Calls become its items, and their results settle them. Its job outlives the loss of any
+ * A session is one open job of a pool (ADR 31). Calls become its items, and their results settle them. Its job outlives the loss of any
  * node, and each item has one result. So a call can run twice, but is settled once.
  */
 export class Session {

@@ -1,5 +1,5 @@
 /**
- * Encodes the arguments and results of a pool. A value arrives as it was, or is refused (ADR 167). The library devalue defines the format.
+ * Encodes the arguments and results of a pool. A value arrives as it was, or is refused (ADR 32). The library devalue defines the format.
  * A result can come from a node that is not trusted: it can name only registered classes, and only their functions `decode` run.
  */
 import { DevalueError, defaultParseOperations, parse, stringify } from 'devalue';

@@ -18,7 +18,7 @@ interface CredentialOptions extends GlobalOptions {
 
 /**
  * `das cluster credential SERVICE NODE`: writes the files with which a program connects to NATS as a service of a node. The key is recorded as
- * a token whose secret is never shown, so `das token list` and `das token revoke` also manage these credentials (ADR 173).
+ * a token whose secret is never shown, so `das token list` and `das token revoke` also manage these credentials (ADR 21).
  * @throws UsageError; ProblemError.
  */
 export async function issueServiceCredential(

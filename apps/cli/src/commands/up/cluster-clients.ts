@@ -1,6 +1,6 @@
 /*
  * Keeps a restart away from the other clients of a cluster, which may have no job yet. Each side writes its entry before it reads the
- * others, so at least one of them sees the other (ADR 140).
+ * others, so at least one of them sees the other (ADR 25).
  */
 import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

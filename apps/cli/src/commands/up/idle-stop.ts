@@ -26,7 +26,7 @@ export const stopsWhenIdle = async (home: string, pid: number): Promise<boolean>
 /** Lets the cluster of the home run until `das down`. */
 export const cancelIdleStop = (home: string): Promise<void> => rm(getMarker(home), { force: true });
 
-/** This file exists from an idle stop until the next start or `das down`. A crash and a reboot leave none (ADR 169). */
+/** This file exists from an idle stop until the next start or `das down`. A crash and a reboot leave none (ADR 31). */
 const getStopMarker = (home: string): string => join(home, 'stopped-when-idle');
 
 /** Records that the cluster stops because it is idle. If the disk is full, running programs do not start it again. */

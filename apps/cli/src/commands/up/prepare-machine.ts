@@ -100,7 +100,7 @@ async function hasPython(path: string, further: readonly string[]): Promise<bool
 }
 
 /**
- * Converts the database of a stopped home, if its major version of Postgres is not the one to use (ADR 161).
+ * Converts the database of a stopped home, if its major version of Postgres is not the one to use (ADR 19).
  * @throws StartError, HomeInUseError; ExitError after an interrupt.
  */
 export async function adaptToPostgres(context: Context, home: string): Promise<void> {

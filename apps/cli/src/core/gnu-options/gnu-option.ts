@@ -1,4 +1,4 @@
-/* The options of GNU parallel. The table in `gnu-options.ts` says what each one means for `das run` (ADR 98). */
+/* The options of GNU parallel. The table in `gnu-options.ts` says what each one means for `das run` (ADR 24). */
 import type { ItemOptions } from './item-options.js';
 
 /** The files that the transfer options name. The paths can have placeholders. */

@@ -1,4 +1,4 @@
-/* Connects the lines of a job log with the runs of items, whose numbers can differ from job to job (ADR 121). */
+/* Connects the lines of a job log with the runs of items, whose numbers can differ from job to job (ADR 26). */
 import { type CommandOutcome, identifyRun } from '@das/contracts';
 import { formatTimes, joblogHeader } from './output-files.js';
 

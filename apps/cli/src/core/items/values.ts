@@ -1,4 +1,4 @@
-/* Turns the lines of a command's input into items with values, by the rules of GNU parallel (ADR 98). */
+/* Turns the lines of a command's input into items with values, by the rules of GNU parallel (ADR 24). */
 import type { ValueRules } from '@das/contracts/parallel';
 import { type List, combineLists } from '../syntax/lists.js';
 import type { ItemOptions } from '../gnu-options/item-options.js';

@@ -1,6 +1,6 @@
 /*
  * Prepares a typed command for its items. No value of an item is involved, so a mistake about quotes here cannot turn an item into shell
- * text (ADR 29).
+ * text (ADR 24).
  */
 import { type PlaceholderRules, type ValueRules, findPlaceholders, placeholderPattern } from '@das/contracts/parallel';
 import { formatShellWords } from '@das/kernel';

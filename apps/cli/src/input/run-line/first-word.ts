@@ -45,7 +45,7 @@ export function isScript(word: string, place: Place): boolean {
   const isNamedSo = detectLanguage(word) !== undefined || isArchive(word);
   if (stats === undefined) return isNamedSo && findMissingProgram(word, place) !== undefined;
   if (word === '.' || !canRun(word, place)) return true;
-  // A file or folder of the current folder never takes the place of the program that the shell would start (ADR 101).
+  // A file or folder of the current folder never takes the place of the program that the shell would start (ADR 24).
   return isNamedSo && findShellProgram(word, place.cwd, place.env['PATH']) === resolve(place.cwd, word);
 }
 

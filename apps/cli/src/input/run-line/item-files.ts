@@ -1,4 +1,4 @@
-/* Sends the local files that the items of a command name, if the person has not chosen the sandbox (ADR 117). */
+/* Sends the local files that the items of a command name, if the person has not chosen the sandbox (ADR 25). */
 import { type Stats, accessSync, constants, statSync } from 'node:fs';
 import { isAbsolute, posix, resolve } from 'node:path';
 import { type FoundFile, encodeExactly, findPathProblem } from '@das/bundles';

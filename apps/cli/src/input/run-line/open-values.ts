@@ -1,4 +1,4 @@
-/* Opens the input of a command by the rules of GNU parallel. The client cuts it into items, so the cluster guesses no format (ADR 98). */
+/* Opens the input of a command by the rules of GNU parallel. The client cuts it into items, so the cluster guesses no format (ADR 24). */
 import { findPlaceholders } from '@das/contracts/parallel';
 import { standardInputName } from '@das/input';
 import { countCores } from '@das/platform/basics';

@@ -1,4 +1,4 @@
-/* Turns the arguments of `das run` into a script or a command, and its items (ADR 98). */
+/* Turns the arguments of `das run` into a script or a command, and its items (ADR 24). */
 import { extname } from 'node:path';
 import { detectLanguage } from '@das/contracts';
 import { UsageError } from '../../core/parse.js';

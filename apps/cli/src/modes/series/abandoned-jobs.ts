@@ -1,4 +1,4 @@
-/* A workspace job runs only while the person wants it. Without its client, it is cancelled, or paused if it is detached (ADR 121). */
+/* A workspace job runs only while the person wants it. Without its client, it is cancelled, or paused if it is detached (ADR 26). */
 import { type ClusterClient, ProblemError, hasCode } from '@das/api-client';
 import { type JobView, api, isJobEnded } from '@das/contracts';
 import {

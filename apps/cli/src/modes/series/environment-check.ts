@@ -1,4 +1,4 @@
-/* `das retry` and `--resume` compare their environment with that of the earlier jobs, before any item starts (ADR 121). */
+/* `das retry` and `--resume` compare their environment with that of the earlier jobs, before any item starts (ADR 26). */
 import { type SeriesJob, differenceCharsMax } from '@das/contracts';
 import { runsItems } from '@das/contracts/parallel';
 import {

@@ -1,4 +1,4 @@
-/* Names the items whose files the person must look at, with the line that runs them (ADR 131). */
+/* Names the items whose files the person must look at, with the line that runs them (ADR 26). */
 import { relative } from 'node:path';
 import type { JobView } from '@das/contracts';
 import { parseTime } from '@das/kernel';

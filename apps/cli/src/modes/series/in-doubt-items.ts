@@ -1,4 +1,4 @@
-/* Finds the files because of which the items of an ended job have failed without a run (ADR 131). */
+/* Finds the files because of which the items of an ended job have failed without a run (ADR 26). */
 import { type ClusterClient, readWithFailover } from '@das/api-client';
 import { type JobView, type SeriesJob, api, inDoubtFailure, splitPages, toItemRanges } from '@das/contracts';
 import { groupBy } from '@das/kernel';

@@ -1,4 +1,4 @@
-/* Decides what an ended job has left besides its stored results (ADR 131). */
+/* Decides what an ended job has left besides its stored results (ADR 26). */
 import { type Ranges, includesItem, mergeRanges, subtractRanges, toItemRanges } from '@das/contracts';
 import {
   type EndRecord,

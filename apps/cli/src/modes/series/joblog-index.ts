@@ -1,4 +1,4 @@
-/* What a series remembers of its job log (ADR 121). */
+/* What a series remembers of its job log (ADR 26). */
 import { succeeds } from '@das/kernel';
 import {
   type LocalJobRecord,

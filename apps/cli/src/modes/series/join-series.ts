@@ -1,4 +1,4 @@
-/* Adds a new job to its series, and lists the earlier jobs for the cluster (ADR 121). */
+/* Adds a new job to its series, and lists the earlier jobs for the cluster (ADR 26). */
 import { type Series, type SeriesJob, isOutdated, jobIdSchema } from '@das/contracts';
 import {
   type WorkspaceManifest,

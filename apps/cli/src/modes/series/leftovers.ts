@@ -1,4 +1,4 @@
-/* The journals and the records of an ended job can have items that the cluster lacks (ADR 121). */
+/* The journals and the records of an ended job can have items that the cluster lacks (ADR 26). */
 import { isUtf8 } from 'node:buffer';
 import { createHash } from 'node:crypto';
 import {

@@ -1,4 +1,4 @@
-/* Reads the earlier jobs of a series from the private folder of the user (ADR 121). */
+/* Reads the earlier jobs of a series from the private folder of the user (ADR 26). */
 import { isJobEnded, isOutdated, seriesEntriesMax } from '@das/contracts';
 import { sleep } from '@das/platform/basics';
 import {

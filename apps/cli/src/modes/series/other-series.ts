@@ -1,4 +1,4 @@
-/* Besides its own series, a job is listed under the text of its command, and a resubmission in the series of its new command (ADR 121). */
+/* Besides its own series, a job is listed under the text of its command, and a resubmission in the series of its new command (ADR 26). */
 import { createHash } from 'node:crypto';
 import {
   type LocalJobRecord,

@@ -1,4 +1,4 @@
-/* A result counts after a reboot only if the files of its item have reached the disk (ADR 131). */
+/* A result counts after a reboot only if the files of its item have reached the disk (ADR 26). */
 import type { ClusterClient } from '@das/api-client';
 import type { Ranges } from '@das/contracts';
 import { type ManifestFolder, Flusher, findUnflushed, readMachineFingerprint } from '@das/local-workspaces';

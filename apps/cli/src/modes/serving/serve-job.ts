@@ -9,7 +9,7 @@ const lockRetryMs = 250;
 const needlessCodes = ['JOB_ENDED', 'JOB_NOT_FOUND', 'SCOPE_MISSING'];
 
 /**
- * Answers the requests of the nodes that run a job remotely (ADR 108), until the job ends or `signal` aborts. Outlasts every outage. Waits
+ * Answers the requests of the nodes that run a job remotely (ADR 27), until the job ends or `signal` aborts. Outlasts every outage. Waits
  * while another process serves the job.
  * @throws ProblemError if the cluster refuses the service, for example because its token has expired; the error of the lock.
  */

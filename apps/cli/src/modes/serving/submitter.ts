@@ -1,4 +1,4 @@
-/* Shows the hints and the questions of a file service to the person who has submitted its job (ADR 139). */
+/* Shows the hints and the questions of a file service to the person who has submitted its job (ADR 29). */
 import process from 'node:process';
 import { api } from '@das/contracts';
 import type { Clock } from '@das/kernel';

@@ -13,7 +13,7 @@ export async function readCaller(client: ClusterClient, signal?: AbortSignal): P
 export const formatCaller = ({ user, scopes, url }: Caller): string =>
   `${user} at ${url}, with the scopes ${scopes.join(', ')}`;
 
-/** Each command with which a user trusts machines prints these lines (ADR 104). */
+/** Each command with which a user trusts machines prints these lines (ADR 29). */
 export const trustLines = [
   'the machines of this cluster get your software, its settings, your variables, and what all users can read outside your home',
   'they can change your project, and so run code as you; for machines that you do not trust, use das run --sandbox',

@@ -2,7 +2,7 @@ import { type Clock, getErrorMessage } from '@das/kernel';
 import { type Env, isInPod, listProgramFolders } from '@das/platform/basics';
 import type { MountObstacle } from '@das/mount';
 
-/** Creates a FUSE mount as the current user. Returns a warning if the nodes of this machine cannot run remote parts (ADR 83). */
+/** Creates a FUSE mount as the current user. Returns a warning if the nodes of this machine cannot run remote parts (ADR 27). */
 export async function findMountWarning(env: Env, clock: Clock): Promise<string | undefined> {
   const obstacle = await findMountObstacle(env, clock);
   return (

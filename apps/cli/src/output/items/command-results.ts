@@ -1,4 +1,4 @@
-/* Prints the results of a command with items, in the form that the options request (ADR 97). */
+/* Prints the results of a command with items, in the form that the options request (ADR 24). */
 import { type ClusterClient, followCompletedLines, followJob } from '@das/api-client';
 import {
   type CommandOutcome,

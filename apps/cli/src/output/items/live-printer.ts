@@ -27,7 +27,7 @@ interface LiveContext {
   readonly onError: (error: unknown) => void;
 }
 
-/** Prints whole lines of items while they run. The events are only a preview: the result of an item supplies the rest (ADR 97). */
+/** Prints whole lines of items while they run. The events are only a preview: the result of an item supplies the rest (ADR 24). */
 export class LivePrinter {
   /** By item and run. */
   readonly #runs = new Map<number, Map<string, LiveRun>>();

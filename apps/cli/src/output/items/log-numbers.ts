@@ -1,4 +1,4 @@
-/* A job log that belongs to no series of this folder connects its lines with the items only by their numbers (ADR 121). */
+/* A job log that belongs to no series of this folder connects its lines with the items only by their numbers (ADR 26). */
 import { decodeExactly } from '@das/bundles';
 import { toOneLine } from '@das/kernel';
 import { readLoggedCommands } from '../../core/gnu-options/output-files.js';

@@ -1,4 +1,4 @@
-/* Reads large output of a command. A client next to the storage reads its file, and any other one asks the API (ADR 126). */
+/* Reads large output of a command. A client next to the storage reads its file, and any other one asks the API (ADR 16). */
 import { existsSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import { join } from 'node:path';

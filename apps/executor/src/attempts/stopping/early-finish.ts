@@ -19,7 +19,7 @@ export class NothingFinishedError extends Error {
   }
 }
 
-/** Ends the run of a map part before its last item, and keeps the items that have finished (ADR 99). */
+/** Ends the run of a map part before its last item, and keeps the items that have finished (ADR 5). */
 export class EarlyFinish {
   #cutAtMs = Number.POSITIVE_INFINITY;
   #worker: StoppableWorker | undefined;

@@ -6,7 +6,7 @@ import { type WorkerStopper, importMsMin } from './worker-stopper.js';
 const blockedMs = 5_000;
 
 /**
- * Stops the items of one attempt that their client has aborted (ADR 156). Only the end of its worker stops an item for certain. The client
+ * Stops the items of one attempt that their client has aborted (ADR 6). Only the end of its worker stops an item for certain. The client
  * repeats its request until the items have ended, so each call takes only the step that is possible now.
  */
 export class ItemAborter {

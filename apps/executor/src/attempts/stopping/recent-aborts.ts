@@ -14,7 +14,7 @@ interface AbortRequest {
   readonly untilMs: number;
 }
 
-/** Remembers which items their clients have aborted, so that those that still wait never start (ADR 156). */
+/** Remembers which items their clients have aborted, so that those that still wait never start (ADR 6). */
 @Injectable()
 export class RecentAborts {
   #requests: AbortRequest[] = [];

@@ -85,7 +85,7 @@ export class ResultsController {
     return page;
   }
 
-  /** `announced` is the complete result, if it is small and has arrived with the end of the job (ADR 12). */
+  /** `announced` is the complete result, if it is small and has arrived with the end of the job (ADR 1). */
   private async waitForEnd(id: string, waitMs: number): Promise<{ record: JobRecord; announced?: string | undefined }> {
     if (waitMs === 0) return this.store.readJob(id);
     const job = await this.store.resolve(id);

@@ -16,7 +16,7 @@ import { StoreClient } from '@das/store-client';
 import { Controller, Inject } from '@nestjs/common';
 import { type Call, CallParameter, Serves } from '../../operations/serves.js';
 
-/** The consumer groups of the caller (ADR 168). The owner always comes from the token, so no request can name the group of another user. */
+/** The consumer groups of the caller (ADR 33). The owner always comes from the token, so no request can name the group of another user. */
 @Controller()
 export class ConsumerGroupsController {
   constructor(

@@ -13,7 +13,7 @@ type Page = ReplyOf<typeof api.listEndedJobs>;
 /** The end of any user's job wakes a waiting request. So it pauses for this time after each read that has found nothing (ms). */
 const readPauseMs = 100;
 
-/** The stream of the caller's ended jobs (ADR 146). */
+/** The stream of the caller's ended jobs (ADR 33). */
 @Controller()
 export class EndedJobsController {
   constructor(

@@ -8,7 +8,7 @@ interface Decision {
 }
 
 /**
- * Decides whether hosts may run a job with their own programs (ADR 138). Such items have all rights of the host's user, so only a caller
+ * Decides whether hosts may run a job with their own programs (ADR 30). Such items have all rights of the host's user, so only a caller
  * who controls the machines may ask for it. A job with `withoutMount` can run without the permission, so it only gets a note.
  * @throws Fault REQUEST_INVALID unless the job is a command; SCOPE_MISSING.
  */

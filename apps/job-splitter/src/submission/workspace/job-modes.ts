@@ -1,4 +1,4 @@
-// A job with a workspace is a workspace job, and a job without one is a sandbox job (ADR 82). This file says what each mode accepts.
+// A job with a workspace is a workspace job, and a job without one is a sandbox job (ADR 25). This file says what each mode accepts.
 import {
   Fault,
   type FileItem,

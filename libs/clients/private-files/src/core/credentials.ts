@@ -1,4 +1,4 @@
-/* The one list and the one test for credentials. Remote execution and uploads to a sandbox share them (ADR 122). */
+/* The one list and the one test for credentials. Remote execution and uploads to a sandbox share them (ADR 29). */
 import { containsToken, isSecretSetting, secretBackupMark, getName } from '@das/kernel';
 import { copyEnding, isEnvironmentName } from './environment-files.js';
 import { parsePlaces } from './home-places.js';

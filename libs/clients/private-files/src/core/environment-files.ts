@@ -1,4 +1,4 @@
-/* An environment file is private by its name, because any value in it can be a secret (ADR 157). */
+/* An environment file is private by its name, because any value in it can be a secret (ADR 29). */
 
 /** Editors and people add these endings to a copy, which has the secrets of its original. */
 export const copyEnding = /(?<=.)(~|\.(bak|backup|old|orig|save|sw[op]))$/;

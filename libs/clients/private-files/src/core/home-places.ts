@@ -1,4 +1,4 @@
-/* The entries of a home that a remote worker may read although its job does not name them (ADR 122). A missing one costs only a hint. */
+/* The entries of a home that a remote worker may read although its job does not name them (ADR 29). A missing one costs only a hint. */
 
 /** Splits a list of paths. `a/{b,c}` stands for `a/b a/c`. */
 export const parsePlaces = (text: string): readonly string[] =>

@@ -1,4 +1,4 @@
-/* The rules for a file that travels although the person has not named it, such as one of a project or a package (ADR 148). */
+/* The rules for a file that travels although the person has not named it, such as one of a project or a package (ADR 30). */
 import { getName } from '@das/kernel';
 import { namesCredentialPlace } from './credentials.js';
 import { isEnvironmentName } from './environment-files.js';

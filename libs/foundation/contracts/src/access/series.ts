@@ -1,4 +1,4 @@
-/* A client lists the earlier jobs that have the same folder, command and parameters (ADR 121). */
+/* A client lists the earlier jobs that have the same folder, command and parameters (ADR 26). */
 import { z } from 'zod';
 import { count, digestSchema, jobIdSchema } from '../values/ids.js';
 import type { ItemEnding } from '../values/output/item-output.js';
@@ -76,7 +76,7 @@ export const describeUncertain = (items: Ranges, runsAgain: boolean): string =>
 export const describeUnflushed = (items: Ranges, runsAgain: boolean): string =>
   `items ${formatRanges(items)} count as interrupted${runsAgain ? ' and run again' : ''}, because the machine stopped before their files were on its disk`;
 
-/** The failure of an interrupted item that must not run again (ADR 131). */
+/** The failure of an interrupted item that must not run again (ADR 26). */
 export const inDoubtFailure = {
   code: 'ITEM_IN_DOUBT',
   message:
@@ -87,7 +87,7 @@ export const inDoubtFailure = {
 /** The advice if the cluster cannot know which items are done. Running all of them again could destroy files. */
 export const unknownItemsHint = 'check which items are done, and give only the others to das run, without --resume';
 
-/** Returns the failure with which a restore ends an open workspace job (ADR 130). */
+/** Returns the failure with which a restore ends an open workspace job (ADR 19). */
 export const createOutdatedFailure = (job: string) =>
   ({
     code: 'JOB_OUTDATED',

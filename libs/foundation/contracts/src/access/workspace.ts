@@ -19,13 +19,13 @@ export const ownNodesSchema = z
   .optional()
   .describe('for a job with a workspace: the nodes of the submitter. While one of them is down, the job waits for it');
 
-/** The file service enforces the trust. This field only saves the nodes from asking it (ADR 104). */
+/** The file service enforces the trust. This field only saves the nodes from asking it (ADR 29). */
 export const isUntrustedSchema = z
   .boolean()
   .optional()
   .describe('for a job with a workspace: the submitter does not trust the cluster, so no node runs the job remotely');
 
-/** The permission to run a command with the programs of another machine, in a transfer folder (ADR 138). */
+/** The permission to run a command with the programs of another machine, in a transfer folder (ADR 30). */
 export const hostProgramsSchema = z
   .object({
     when: z.enum(['always', 'withoutMount']),
@@ -34,7 +34,7 @@ export const hostProgramsSchema = z
   .describe('for a command with a workspace: SSH hosts may use their own programs');
 export type HostPrograms = z.infer<typeof hostProgramsSchema>;
 
-/** A job with this field runs in the environment of its submitter. A job without it runs in a sandbox (ADR 82). */
+/** A job with this field runs in the environment of its submitter. A job without it runs in a sandbox (ADR 25). */
 export const workspaceSchema = z.object({
   id: digestSchema.describe(
     'SHA-256 of the key, and the name of the workspace manifest on the machine of the submitter',

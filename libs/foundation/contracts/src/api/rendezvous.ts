@@ -7,7 +7,7 @@ import { jobIdSchema, nodeIdSchema } from '../values/ids.js';
 
 /*
  * The rendezvous is the API node at which the file service of a job polls. A node and the service both dial it, and it joins their connections to
- * one stream (ADR 108). It passes on their public keys, and cannot read the stream.
+ * one stream (ADR 27). It passes on their public keys, and cannot read the stream.
  */
 
 /** The limits on which a node, the rendezvous and the file service must agree (ms). */

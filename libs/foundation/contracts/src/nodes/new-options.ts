@@ -2,7 +2,7 @@ import { jobOptionsSchema } from '../job-options.js';
 import type { JobSpec } from '../job.js';
 import { resourceLimitsSchema } from '../values/resources.js';
 
-/** The options that every node knows. Never add a name: nodes announce all other options in their heartbeats (ADR 92). */
+/** The options that every node knows. Never add a name: nodes announce all other options in their heartbeats (ADR 19). */
 const firstOptions = new Set(
   `name venv python network env read write outputFiles strictJson resume retries retryDelayMs tolerate halt timeoutMs deadlineMs
   cpus gpus placement priority concurrency itemsPerSlot rate speculativeAttempts itemsPerPart buckets reuse sample keep objects origin

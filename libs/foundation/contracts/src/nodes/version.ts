@@ -8,7 +8,7 @@ export const softwareVersion = dasCommit ? `${release}+${dasCommit}` : release;
 /**
  * Returns whether nodes of two versions can work together: each release works with the previous one. A release is a major and a minor
  * number. The first release of a major number follows every release of the major number before it. An invalid version fits no other.
- * Neither does one before 0.3.0, whose messages have other fields (ADR 161).
+ * Neither does one before 0.3.0, whose messages have other fields (ADR 19).
  */
 export function areVersionsCompatible(one: string, other: string): boolean {
   const parse = (version: string) => /^(\d+)\.(\d+)\./.exec(version)?.slice(1).map(Number) ?? [];

@@ -25,7 +25,7 @@ export const runPlaceholders: readonly string[] = ['#', '%'];
 
 const wordSchema = z.string().max(1_000);
 
-/** Says that a command gets its items by the rules of GNU parallel (ADR 98). */
+/** Says that a command gets its items by the rules of GNU parallel (ADR 24). */
 export const valueRulesSchema = z
   .strictObject({
     count: z

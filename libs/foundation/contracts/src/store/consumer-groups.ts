@@ -3,7 +3,7 @@ import { defineOperation } from '../operation.js';
 import { endedJobsCursorSchema } from './ended-jobs.js';
 import { lockNameSchema, lockTokenSchema } from './locks.js';
 
-/* A consumer group is a stored position in a user's stream of ended jobs, with a lease (ADR 168). */
+/* A consumer group is a stored position in a user's stream of ended jobs, with a lease (ADR 33). */
 
 export const consumerGroupLimits = {
   /** Time after which a lease is free unless it is renewed (ms). */

@@ -3,7 +3,7 @@ import { jobCountsSchema, jobRecordSchema } from '../job.js';
 import { defineOperation } from '../operation.js';
 import { jobIdSchema } from '../values/ids.js';
 
-/* Each user has one stream of ended jobs (ADR 146). */
+/* Each user has one stream of ended jobs (ADR 33). */
 
 /** A place in a stream of ended jobs: one of its two ends, or the stream's ID and the number of a job in it. */
 export const endedJobsCursorSchema = z

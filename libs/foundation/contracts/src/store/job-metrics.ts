@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { defineOperation } from '../operation.js';
 
-/* The metrics of the whole cluster. The database keeps them, so every store returns the same figures (ADR 171). */
+/* The metrics of the whole cluster. The database keeps them, so every store returns the same figures (ADR 22). */
 
 /** Limits for the values of labels, because Prometheus keeps a series for each combination. */
 export const metricLimits = {

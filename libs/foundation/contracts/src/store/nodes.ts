@@ -7,7 +7,7 @@ import { nodePermitSchema } from '../values/node-permit.js';
 import { afterField, nextField } from '../values/pages.js';
 import { serviceNames } from '../values/service-names.js';
 
-/* The list of the nodes of a secured cluster. Only this list says who a node is, because a worker can send false gossip (ADR 75). */
+/* The list of the nodes of a secured cluster. Only this list says who a node is, because a worker can send false gossip (ADR 13). */
 
 const identity = { name: nodeIdSchema, role: nodeRoleSchema, natsKey: natsKeySchema };
 export const registeredNodeSchema = z.object(identity);

@@ -72,7 +72,7 @@ const objectDigestSchema = z.object({ sha256: digestSchema, bytes: count('size (
 export type ObjectDigest = z.infer<typeof objectDigestSchema>;
 
 /**
- * Hashes an upload for a caller that has not done so (ADR 126). The upload accepts no page afterwards. Idempotent. The reply has no
+ * Hashes an upload for a caller that has not done so (ADR 16). The upload accepts no page afterwards. Idempotent. The reply has no
  * digest if the upload is not a file in the folder of the storage.
  */
 export const hashObject = defineOperation(

@@ -1,5 +1,5 @@
 /**
- * Where the items of a job run (ADR 82).
+ * Where the items of a job run (ADR 25).
  * - `workspace`: in the environment of the submitter. A node uses the real files, or fetches them for remote execution.
  * - `sandbox`: with the programs of the node, and only with the files that were sent.
  */

@@ -1,4 +1,4 @@
-/* The node statistics of a job say what each machine has done, and why it has not done more (ADR 123). All clients show this one record. */
+/* The node statistics of a job say what each machine has done, and why it has not done more (ADR 27). All clients show this one record. */
 import type { NodeId } from '@das/kernel';
 import { z } from 'zod';
 import { listWantedHosts } from './hosts.js';

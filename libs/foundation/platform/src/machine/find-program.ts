@@ -47,7 +47,7 @@ function listInstalledFolders(env: Env): string[] {
 
 /**
  * Finds a program that `das` needs for itself: the first executable file with this name in the folders of `path`, a value like that of PATH,
- * and then in `further`. Skips relative entries of `path`, because the current folder may be a download (ADR 101).
+ * and then in `further`. Skips relative entries of `path`, because the current folder may be a download (ADR 24).
  */
 export function findProgram(
   name: string,

@@ -9,7 +9,7 @@ const requestOptions = { timeoutMs: 2_000, tryMs: 1_000 };
 
 /**
  * Reports a service to the list of nodes while its node has no membership service, as in a container with only a results-store. Gossip
- * does not know such a node. Without these reports, it would be shown as dead, and an executor would get no work (ADR 143).
+ * does not know such a node. Without these reports, it would be shown as dead, and an executor would get no work (ADR 21).
  */
 export class InstanceReporter {
   #isNeeded: boolean;

@@ -28,7 +28,7 @@ export function isExported(env: Env, signal: Signal): boolean {
   return true;
 }
 
-/** Loads the SDK. Call it only if a signal is exported, because it needs time and memory (ADR 4). */
+/** Loads the SDK. Call it only if a signal is exported, because it needs time and memory (ADR 22). */
 export const loadSdk = (): Promise<typeof Sdk> => import('./sdk.js');
 
 function checkUrl(variable: string, url: string | undefined): void {

@@ -7,7 +7,7 @@ export const isInPackages = (path: string): boolean =>
   path.startsWith(packagesName) || path.includes(`/${packagesName}`);
 
 /**
- * Returns a function that finds the folder with which a file belongs to the layer of a bundle (ADR 165). That is the outermost folder at or
+ * Returns a function that finds the folder with which a file belongs to the layer of a bundle (ADR 9). That is the outermost folder at or
  * below a `node_modules` that contains none of the paths `own`. Without such a folder, the file stays in the bundle itself.
  */
 export function createLayerFinder(own: readonly string[]): (path: string) => string | undefined {

@@ -17,7 +17,7 @@ export interface BundleFile {
 /** A layer is encoded like a bundle. It has no objects, and its size is not limited by the memory of the API, which never reads it. */
 export type BundleKind = 'bundle' | 'layer';
 
-/** The part of a bundle that is a separate object with the installed packages (ADR 165). */
+/** The part of a bundle that is a separate object with the installed packages (ADR 9). */
 export interface BundleLayer {
   /** The SHA-256 of that object. */
   readonly digest: string;

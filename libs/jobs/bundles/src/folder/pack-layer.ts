@@ -1,4 +1,4 @@
-/* Packs the installed packages of a bundle as one object, which the store and the nodes keep once for all versions of the code (ADR 165). */
+/* Packs the installed packages of a bundle as one object, which the store and the nodes keep once for all versions of the code (ADR 9). */
 import { createHash } from 'node:crypto';
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { limits } from '@das/contracts';

@@ -17,7 +17,7 @@ const retryMs = 5_000;
 const unreachableMs = 300_000;
 
 /**
- * Moves pages between this node and the node with the storage, past the broker (docs/adr/0057-pages-between-nodes.md). No method throws:
+ * Moves pages between this node and the node with the storage, past the broker (docs/adr/0016-objects.md). No method throws:
  * after any failure, the caller sends the same page on the bus.
  */
 export class DirectPages {

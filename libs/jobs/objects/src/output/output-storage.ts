@@ -22,7 +22,7 @@ const directBytesMin = 512 * 1024;
 const jobsMax = 1_000;
 const noBytes = new Uint8Array();
 
-/** Stores the output of commands. If the storage is a folder within reach, the bytes bypass the store, which hashes them once (ADR 126). */
+/** Stores the output of commands. If the storage is a folder within reach, the bytes bypass the store, which hashes them once (ADR 16). */
 export class OutputStorage {
   /** The jobs that do not reach the folder. */
   readonly #distant = new Map<JobId, true>();

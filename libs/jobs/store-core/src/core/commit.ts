@@ -266,7 +266,7 @@ type FinalFailure = Failure & { readonly item: number };
 
 /**
  * Returns whether a failed item is tried again. A script can prevent the retry with `das.Fail`. A shared worker can cause one further try,
- * and no more (ADR 162).
+ * and no more (ADR 7).
  */
 const isRetried = (job: JobFacts, part: StoredPart, { retry }: ItemFailure): boolean =>
   part.tries < job.retries + (retry === 'newWorker' ? 1 : 0) && retry !== false;

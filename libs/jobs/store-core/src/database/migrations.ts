@@ -26,7 +26,7 @@ export const migrations: readonly Migration[] = [
 export const isBeforeOldestRelease = (executed: readonly string[]): boolean =>
   executed.length > 0 && !executed.includes(readableSchema.name);
 
-/** The error for such a database, or for its backup. Only 0.3.0 can convert them (ADR 161). */
+/** The error for such a database, or for its backup. Only 0.3.0 can convert them (ADR 19). */
 export const describeOldTables = (holder: string) => ({
   message: `${holder} has the tables of a version before 0.3.0, which this version cannot convert`,
   hint: 'nothing was changed; install DAS Node 0.3.0, and start the cluster once with this data. Then install this version again. For a backup, restore it with 0.3.0 first, and make a new one',

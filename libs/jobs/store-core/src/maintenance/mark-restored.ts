@@ -1,4 +1,4 @@
-/* A restored database lacks all that has happened after its backup. Each statement here must work on the tables of 0.3.0 and of all later releases (ADR 130). */
+/* A restored database lacks all that has happened after its backup. Each statement here must work on the tables of 0.3.0 and of all later releases (ADR 19). */
 import { type JobSpec, createOutdatedFailure } from '@das/contracts';
 import { tryOr } from '@das/kernel';
 import type pg from 'pg';

@@ -87,7 +87,7 @@ export function resolveOwnHome(options: EndpointOptions, io: ProcessContext): st
   }
 }
 
-/** Never searches the current folder, because a download could then choose the cluster, its token and its settings (ADR 101). */
+/** Never searches the current folder, because a download could then choose the cluster, its token and its settings (ADR 24). */
 function findHome(options: EndpointOptions, { env, cwd }: ProcessContext): string {
   const given = options.home ?? env['DAS_HOME'];
   return given ? resolve(cwd, given) : getDefaultHome(env);

@@ -51,7 +51,7 @@ export async function writeLogin(env: Env, login: Login): Promise<void> {
 /** Deletes the login, if there is one. */
 export const removeLogin = (env: Env): Promise<void> => rm(getLoginFile(env), { force: true });
 
-/* The nodes of a trusted cluster get the files and the variables of the user's jobs (ADR 104). */
+/* The nodes of a trusted cluster get the files and the variables of the user's jobs (ADR 29). */
 
 /** How a client reaches a cluster. `ca` is the only CA that it accepts (PEM). */
 interface Contact {

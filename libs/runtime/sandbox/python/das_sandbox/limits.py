@@ -1,5 +1,5 @@
 """Limits that a worker sets for itself: first the limits of the node, and later the limits of its job. Memory is
-not among them, because these limits would count what a program only reserves. The reaper limits it (ADR 80)."""
+not among them, because these limits would count what a program only reserves. The reaper limits it (ADR 8)."""
 
 from __future__ import annotations
 

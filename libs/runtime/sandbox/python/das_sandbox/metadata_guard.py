@@ -1,6 +1,6 @@
 """The guard: the parent of a Landlock worker that has the user ID of the node. Such a worker owns the node's files, and
 Landlock would let it change their modes. So the kernel passes these calls to the guard, which performs them only inside
-the writable folders (ADR 80; seccomp_unotify(2)). If the guard is gone, the calls fail."""
+the writable folders (ADR 8; seccomp_unotify(2)). If the guard is gone, the calls fail."""
 
 from __future__ import annotations
 

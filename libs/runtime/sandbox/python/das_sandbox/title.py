@@ -1,4 +1,4 @@
-"""The line by which `ps` shows a Python process (ADR 118). The parent passes a title such as `das: node-1: worker` as
+"""The line by which `ps` shows a Python process. The parent passes a title such as `das: node-1: worker` as
 the last argument. The process then overwrites all its arguments with it, as Postgres does."""
 
 from __future__ import annotations

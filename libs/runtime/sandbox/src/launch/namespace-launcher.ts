@@ -4,7 +4,7 @@ import { hasRight } from '@das/platform/basics';
 
 /*
  * Ubuntu gives user namespaces only to programs with an AppArmor profile, and to the programs that they execute. So an administrator
- * installs a copy of `env` with such a profile, which only one group may run (ADR 114).
+ * installs a copy of `env` with such a profile, which only one group may run.
  */
 
 /** Each group has its own launcher. Its name stays `env`, because a program with several commands reads its own name. */

@@ -1,5 +1,5 @@
 """A shutdown sends SIGTERM to all processes, one after the other. So a command can end before its worker has got the
-signal, and would look like a finished item (ADR 131)."""
+signal, and would look like a finished item (ADR 26)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-/** Replaces the placeholders in shell text by variables. An item never becomes shell text. The reasons are in ADR 29. */
+/** Replaces the placeholders in shell text by variables. An item never becomes shell text. The reasons are in ADR 24. */
 import {
   type FieldUse,
   type FoundPlaceholder,

@@ -1,4 +1,4 @@
-/* Decides which idle workers give their memory to the running ones (ADR 163). */
+/* Decides which idle workers give their memory to the running ones (ADR 7). */
 
 /** An idle worker with its measured memory. */
 export interface MeasuredWorker<Id> {

@@ -19,7 +19,7 @@ type WatchedPool = Pick<WorkerPool, 'listUnused' | 'evict'>;
 const delayMs = 10;
 
 /**
- * Stops idle workers when the running ones need their memory (ADR 163). An item can grow faster than this watch reacts, so each measurement
+ * Stops idle workers when the running ones need their memory (ADR 7). An item can grow faster than this watch reacts, so each measurement
  * also raises the limit of the node by the memory of its idle workers. The watch continues until that limit is the original one again.
  */
 export class IdleMemoryWatch {

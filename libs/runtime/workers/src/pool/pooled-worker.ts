@@ -37,7 +37,7 @@ export interface WorkerUse {
   readonly generation: number;
   /** The user of the job. */
   readonly owner?: string | undefined;
-  /** Set if the job shares its workers with the other jobs that have this key (ADR 162). */
+  /** Set if the job shares its workers with the other jobs that have this key (ADR 7). */
   readonly key?: string | undefined;
   /** Time for which the worker waits for the next part, if no running item needs its memory (ms). @default 10,000 */
   readonly keepMs?: number | undefined;

@@ -62,7 +62,7 @@ export class WorkspaceRuntimes {
     };
   }
 
-  /** On a remote node, the same worker is a fork of the mount's init. It can import nothing after its start (ADR 109). */
+  /** On a remote node, the same worker is a fork of the mount's init. It can import nothing after its start (ADR 27). */
   createForRemoteCommands(): Runtime {
     const runtime = this.createForCommands();
     const preload = { modules: getWorkerModules(this.nodePython.path), imports: lateImports };

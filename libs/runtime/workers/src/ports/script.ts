@@ -12,7 +12,7 @@ export interface ScriptText {
   readonly codeFolder?: string | undefined;
 }
 
-/** The only places that the items of a command can change (ADR 155). Paths that do not exist are skipped. */
+/** The only places that the items of a command can change (ADR 30). Paths that do not exist are skipped. */
 export interface WriteConfinement {
   /** The version of Landlock to use. */
   readonly version: number;

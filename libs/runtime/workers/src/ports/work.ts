@@ -31,7 +31,7 @@ export interface Overlap {
   readonly wallMs?: number | undefined;
 }
 
-/** The files of a part of a local command (ADR 102). In the worker, python/das_worker/journal.py uses them. */
+/** The files of a part of a local command (ADR 26). In the worker, python/das_worker/journal.py uses them. */
 export interface WorkerJournal {
   readonly path: string;
   /** The worker starts items only while this file exists and is empty. */

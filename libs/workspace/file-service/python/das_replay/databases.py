@@ -1,4 +1,4 @@
-"""Holds the lock that SQLite and DuckDB respect, while a replay rewrites the file of a database (ADR 106).
+"""Holds the lock that SQLite and DuckDB respect, while a replay rewrites the file of a database (ADR 28).
 
 Without it, a local program could open the database after the check. It would read pages of two states, or commit rows
 that the replay then overwrites. With the lock, that program waits as it would for any other writer."""

@@ -1,4 +1,4 @@
-"""The parts of a request share their flushes, but not their errors (ADR 125)."""
+"""The parts of a request share their flushes, but not their errors (ADR 28)."""
 
 from __future__ import annotations
 

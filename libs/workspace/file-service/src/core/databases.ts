@@ -1,5 +1,5 @@
 /*
- * Keeps a database together with its journal (ADR 106). A journal has pages of one state of its database, and the next program that opens
+ * Keeps a database together with its journal (ADR 28). A journal has pages of one state of its database, and the next program that opens
  * the database copies them into it. So a journal destroys a database that is in any other state.
  */
 import type { FileChange } from '@das/contracts/file-protocol';

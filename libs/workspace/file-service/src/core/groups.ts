@@ -1,4 +1,4 @@
-/* Parts that end together are checked against one state of the disk (ADR 125). So none of them may depend on the changes of another. */
+/* Parts that end together are checked against one state of the disk (ADR 28). So none of them may depend on the changes of another. */
 import type { FileChange } from '@das/contracts/file-protocol';
 import { getParent } from '@das/kernel';
 

@@ -12,7 +12,7 @@ export interface ReadQuestion extends Pick<NeededPath, 'node' | 'place'> {
   readonly project?: string | undefined;
 }
 
-/** Asks whether items can run on a host without private entries of the project (ADR 155). */
+/** Asks whether items can run on a host without private entries of the project (ADR 30). */
 export interface OmissionQuestion {
   readonly node: string;
   /** Relative to the working directory. */
@@ -47,7 +47,7 @@ export const isAgreement = (answer: AccessAnswer): boolean => answer === 'job' |
 /** After more questions, a person would agree without reading. */
 const questionsMax = 5;
 
-/** Asks the submitter about one private place at a time, and stores the answers (ADR 139). */
+/** Asks the submitter about one private place at a time, and stores the answers (ADR 29). */
 export class AccessQuestions {
   /** The nodes that pause until the open question ends. */
   readonly #paused = new Set<string>();

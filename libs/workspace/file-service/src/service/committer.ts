@@ -26,8 +26,8 @@ interface Planned {
 }
 
 /**
- * Checks, records and replays staged parts under a lock that also holds against other processes of the user (ADR 106). The parts that arrive
- * during a group form the next, which shares the lock and the flushes (ADR 125). Each part still has its own record and its own outcome.
+ * Checks, records and replays staged parts under a lock that also holds against other processes of the user (ADR 28). The parts that arrive
+ * during a group form the next, which shares the lock and the flushes (ADR 28). Each part still has its own record and its own outcome.
  */
 export class Committer {
   readonly #helper = new Helper();

@@ -1,5 +1,5 @@
 /*
- * Keeps a database on this machine while its file does not hold the committed rows (ADR 106). Other machines cannot see the locks by which
+ * Keeps a database on this machine while its file does not hold the committed rows (ADR 28). Other machines cannot see the locks by which
  * local programs protect their readers. The formats are described at https://www.sqlite.org/fileformat2.html.
  */
 import { type BigIntStats, constants, readFileSync, readSync } from 'node:fs';

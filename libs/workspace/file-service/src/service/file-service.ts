@@ -68,7 +68,7 @@ export interface FileCall {
 
 type Request<Ask> = Extract<FileRequest, { ask: Ask }>;
 
-/** Gives the nodes of one job what the path rules permit, and writes their changes (ADR 83). It trusts only the manifest. */
+/** Gives the nodes of one job what the path rules permit, and writes their changes (ADR 27). It trusts only the manifest. */
 export class FileService {
   readonly #announced = new Set<string>();
   readonly #settings: RemoteSettings;

@@ -20,7 +20,7 @@ const suffix = '.json';
 const concerns = ({ folder, changed }: LateReplay, other: string): boolean =>
   contains(folder, other) || changed.some((one) => contains(other, one));
 
-/** The log of the late replays of one user. With it, a command learns what another process has changed during its start (ADR 121). */
+/** The log of the late replays of one user. With it, a command learns what another process has changed during its start (ADR 26). */
 export class LateReplays {
   readonly #path: string;
 

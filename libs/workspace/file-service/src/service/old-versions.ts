@@ -36,7 +36,7 @@ export class ContentDigest {
 }
 
 /**
- * Saves the files that a host replaces although the job does not name them (ADR 150). The copies lie among the private files of `das`, so no
+ * Saves the files that a host replaces although the job does not name them (ADR 30). The copies lie among the private files of `das`, so no
  * host can choose their place, read them or change them.
  */
 export class OldVersions {

@@ -1,4 +1,4 @@
-/* Makes sure that a recorded part is replayed completely, by any process of the submitter that finds its record (ADR 107). */
+/* Makes sure that a recorded part is replayed completely, by any process of the submitter that finds its record (ADR 28). */
 import { type JobAttempt, limits } from '@das/contracts';
 import { type FileReply, type FileRequest, fileMessageBytes, recordedBytesMax } from '@das/contracts/file-protocol';
 import { SystemClock, readSpareBytes } from '@das/platform/basics';

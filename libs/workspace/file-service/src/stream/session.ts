@@ -1,5 +1,5 @@
 /*
- * A session is a second connection between the ends of a stream, which SSH protects instead of TLS (ADR 127). Each end proves on it that it
+ * A session is a second connection between the ends of a stream, which SSH protects instead of TLS (ADR 20). Each end proves on it that it
  * has the stream, with a value that is exported from the keys of TLS (RFC 8446, section 7.5). So a session grants nothing by itself.
  */
 import { createServer } from 'node:net';

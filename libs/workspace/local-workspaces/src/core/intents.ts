@@ -1,5 +1,5 @@
 /*
- * An intent is the write-ahead record of a local attempt (ADR 131). It is on the disk before the first item starts. It stays at least
+ * An intent is the write-ahead record of a local attempt (ADR 26). It is on the disk before the first item starts. It stays at least
  * until the files of all its items are on the disk too.
  *
  * Each line is JSON: first the head, and then the input files. python/flush.py appends the ranges that it has flushed.

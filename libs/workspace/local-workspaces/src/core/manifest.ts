@@ -20,7 +20,7 @@ export interface LogStamp {
   readonly lacksLines?: boolean | undefined;
 }
 
-/** The place of a job in its series (ADR 121). */
+/** The place of a job in its series (ADR 26). */
 export interface SeriesPosition {
   readonly key: string;
   /** Added with the ID of the job. */

@@ -1,4 +1,4 @@
-/* Decides what a local worker gets of the attributes that a child of its submitter would inherit (ADR 140). */
+/* Decides what a local worker gets of the attributes that a child of its submitter would inherit (ADR 25). */
 import type { ProcessLimits, ProcessScheduling } from '@das/contracts';
 import { listLowerLimits } from './process-limits.js';
 

@@ -1,4 +1,4 @@
-/* The plan of a replay (ADR 106). python/das_replay makes its steps. */
+/* The plan of a replay (ADR 28). python/das_replay makes its steps. */
 import type { FileChange } from '@das/contracts/file-protocol';
 import { getParent } from '@das/kernel';
 

@@ -1,4 +1,4 @@
-/* Decides which jobs form a series, and which of them the cluster must compare with a new one (ADR 121). */
+/* Decides which jobs form a series, and which of them the cluster must compare with a new one (ADR 26). */
 import type { Variables } from '@das/contracts';
 import { findExpanded, listNamedVariables } from './named-variables.js';
 import { type LocalJobRecord, type LogStamp, type SeriesPosition, toSortedJson } from './manifest.js';

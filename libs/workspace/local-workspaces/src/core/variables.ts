@@ -60,7 +60,7 @@ export function selectJobVariables({ variables, grants }: Pick<WorkspaceManifest
 
 /**
  * Returns the variables that reach a remote worker. `granted` are the names of `--env`. Secrets travel too, because a program that reads a missing
- * variable continues with a wrong value (ADR 104). A token stays, because a node could run any command on the submitter's machine with it.
+ * variable continues with a wrong value (ADR 29). A token stays, because a node could run any command on the submitter's machine with it.
  * `withheld` names the variables that stay only for this reason.
  */
 export function selectRemoteVariables(

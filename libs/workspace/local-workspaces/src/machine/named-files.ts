@@ -1,4 +1,4 @@
-/* Finds the files that a job and its items name (ADR 131). */
+/* Finds the files that a job and its items name (ADR 26). */
 import { type BigIntStats, lstatSync, opendirSync, readdirSync, readlinkSync, statSync } from 'node:fs';
 import { basename, dirname, isAbsolute, resolve } from 'node:path';
 import { decodeExactly, encodeExactly } from '@das/bundles';

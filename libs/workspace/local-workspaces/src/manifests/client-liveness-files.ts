@@ -1,5 +1,5 @@
 /*
- * Shows whether the client of a job still exists (ADR 121).
+ * Shows whether the client of a job still exists (ADR 26).
  *
  * The client listens on a socket. The kernel closes it when the client dies, but not while the client is paused. Unlike a process ID, this
  * works across namespaces. Another host cannot use the socket, so the client also writes its time to a file.

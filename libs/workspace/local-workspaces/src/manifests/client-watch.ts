@@ -20,7 +20,7 @@ interface Observation {
   readonly presence: Presence;
 }
 
-/** Observes the clients of the jobs of this user (ADR 121). */
+/** Observes the clients of the jobs of this user (ADR 26). */
 export class ClientWatch {
   readonly #last = new LRUCache<string, Observation>({ max: jobsMax });
   readonly #running = new Map<string, Promise<Presence>>();

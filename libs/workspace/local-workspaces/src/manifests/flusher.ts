@@ -9,7 +9,7 @@ interface Running {
 }
 
 /**
- * A process that writes the files of ended items to the disk, and records this in their intents (ADR 131). It starts with the first intent.
+ * A process that writes the files of ended items to the disk, and records this in their intents (ADR 26). It starts with the first intent.
  * No method throws: an item without such a record only counts as interrupted after the next boot.
  */
 export class Flusher {

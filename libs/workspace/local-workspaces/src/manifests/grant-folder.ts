@@ -25,7 +25,7 @@ export interface FolderRead {
   readonly folder: string;
 }
 
-/** The part of a manifest that grows while its job runs (ADR 122). Each file has one JSON value per line. All methods throw file system errors. */
+/** The part of a manifest that grows while its job runs (ADR 29). Each file has one JSON value per line. All methods throw file system errors. */
 export class GrantFolder {
   constructor(readonly path: string) {}
 

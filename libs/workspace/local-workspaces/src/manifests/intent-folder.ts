@@ -14,7 +14,7 @@ import {
 
 export type StoredIntent = Intent & { readonly path: string };
 
-/** The intents of one job, in the private folder of its manifest (ADR 131). All methods throw file system errors. */
+/** The intents of one job, in the private folder of its manifest (ADR 26). All methods throw file system errors. */
 export class IntentFolder {
   // Hundreds of parts can begin at once, so they share the steps that concern the whole folder.
   readonly #flush = shareRuns(() => flushFolder(this.path));

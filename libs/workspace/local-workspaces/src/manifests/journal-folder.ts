@@ -21,7 +21,7 @@ export const recordsFolder = 'returned';
 const filePattern = /^((\d+)-(\d+)\.[\w-]+)(\.fence)?$/;
 const ownFile = { mode: 0o600, flag: 'wx' } as const;
 
-/** The journals of one job, in the private folder of its manifest (ADR 102). All methods throw file system errors. */
+/** The journals of one job, in the private folder of its manifest (ADR 26). All methods throw file system errors. */
 export class JournalFolder {
   // Hundreds of parts can begin at once, so they share the steps that concern the whole folder.
   readonly #flush = shareRuns(() => flushFolder(this.path));

@@ -1,6 +1,6 @@
 import { DasError } from '@das/kernel';
 
-/** A manifest or a local record lacks facts that 0.3.0 records. Defaults could change a result, so its job cannot continue (ADR 161). */
+/** A manifest or a local record lacks facts that 0.3.0 records. Defaults could change a result, so its job cannot continue (ADR 19). */
 export class OlderManifestError extends DasError {
   readonly code = 'MANIFEST_TOO_OLD';
   readonly retryable = false;

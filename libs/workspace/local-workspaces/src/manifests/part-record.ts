@@ -1,5 +1,5 @@
 /*
- * The records of the parts that remote nodes have returned (ADR 107). With its record, a part has ended, even if its node dies before the commit.
+ * The records of the parts that remote nodes have returned (ADR 28). With its record, a part has ended, even if its node dies before the commit.
  *
  * Each attempt has one name, and the first process that creates this name decides. The file service links its record there. A successor
  * creates an empty file there, which is a tombstone. Both calls are atomic, also on a network file system.

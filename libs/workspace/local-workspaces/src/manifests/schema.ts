@@ -102,7 +102,7 @@ export const manifestSchema = localJobRecordSchema.extend({
 /** Recognizes a manifest from before 0.3.0 that lacks facts about its machine. */
 export const olderManifestSchema = z.object({ key: z.string(), place: z.object({ mounts: z.undefined().optional() }) });
 
-/** The facts that decide whether the job of a program may leave this machine (ADR 157). */
+/** The facts that decide whether the job of a program may leave this machine (ADR 29). */
 const programFactsSchema = z.object({
   /** The folder of the main script. */
   folder: path.optional(),

@@ -11,7 +11,7 @@ const logIndexFile = 'log-index';
 export type SeriesEntry = { readonly workspace: string } | { readonly deleted: string };
 
 /**
- * The order of the jobs of one series (ADR 121). Each job has a link whose name is its number. The creation of a link is atomic, also on a
+ * The order of the jobs of one series (ADR 26). Each job has a link whose name is its number. The creation of a link is atomic, also on a
  * network file system. So of two jobs that start at once, exactly one sees the other. All methods throw file system errors.
  */
 export class SeriesFolder {

@@ -1,4 +1,4 @@
-"""Watches the system calls that would fail only on a remote worker, and that the FUSE server never sees (ADR 104; seccomp_unotify(2)).
+"""Watches the system calls that would fail only on a remote worker, and that the FUSE server never sees (ADR 29; seccomp_unotify(2)).
 A program can hide such an error, so its part falls back."""
 
 from __future__ import annotations

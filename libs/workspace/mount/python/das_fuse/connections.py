@@ -1,4 +1,4 @@
-"""Detects an item that reaches for a service of its submitter's machine (ADR 104; seccomp_unotify(2)). On a remote node, such
+"""Detects an item that reaches for a service of its submitter's machine (ADR 29; seccomp_unotify(2)). On a remote node, such
 a connection would fail or reach a service of the node's owner, and a program can hide both. This check protects results,
 and not the node: a hostile item can change an address after the check."""
 

@@ -1,4 +1,4 @@
-"""The mount of a job whose inputs stay on the submitter's machine, whatever the items do with them (ADR 149)."""
+"""The mount of a job whose inputs stay on the submitter's machine, whatever the items do with them (ADR 30)."""
 
 from __future__ import annotations
 

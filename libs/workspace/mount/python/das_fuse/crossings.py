@@ -1,4 +1,4 @@
-"""Detects a hard link or a rename that leaves a shared folder of software (ADR 109). The kernel would answer it with
+"""Detects a hard link or a rename that leaves a shared folder of software (ADR 27). The kernel would answer it with
 EXDEV before a daemon sees it, and a program can hide that error."""
 
 from __future__ import annotations

@@ -162,7 +162,7 @@ class Init:
         self._executor.send({'fallback': fallback})
 
     def _announce_network(self) -> None:
-        """Waits for the reply, so the executor cannot agree to a take-back after a request has left (ADR 110)."""
+        """Waits for the reply, so the executor cannot agree to a take-back after a request has left (ADR 27)."""
         self._executor.send({'connects': True})
         has_reply = False
         while not has_reply:

@@ -1,4 +1,4 @@
-"""The names that the kernel keeps for one part (ADR 109). Without them, each use of a path of the work costs a request
+"""The names that the kernel keeps for one part (ADR 27). Without them, each use of a path of the work costs a request
 for each of its names."""
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Records what the items of one part do (ADR 106). Only renames and removals of the submitter's entries keep their
+"""Records what the items of one part do (ADR 28). Only renames and removals of the submitter's entries keep their
 order. All else is the final state of a node, so a temporary file costs nothing but the check that its name is free."""
 
 from __future__ import annotations

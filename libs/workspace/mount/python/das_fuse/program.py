@@ -1,5 +1,5 @@
 """The two ways in which a worker starts its program. A program of the submitter is executed. The worker of a command is
-our own Python code, so it continues in this fork of the init (ADR 109)."""
+our own Python code, so it continues in this fork of the init (ADR 27)."""
 
 from __future__ import annotations
 

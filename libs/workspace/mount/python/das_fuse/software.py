@@ -1,4 +1,4 @@
-"""A software mount, which the workers of one user share (ADR 109). It has no worker and no parts. Each worker enters
+"""A software mount, which the workers of one user share (ADR 27). It has no worker and no parts. Each worker enters
 its namespaces, and binds its folders into the worker's own FUSE mount."""
 
 from __future__ import annotations

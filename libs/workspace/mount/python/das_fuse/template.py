@@ -1,4 +1,4 @@
-"""Forks the daemons of a node (ADR 124). Each daemon reads its own plan, so this process has nothing of a job.
+"""Forks the daemons of a node (ADR 7). Each daemon reads its own plan, so this process has nothing of a job.
 
 stdin, lines of JSON: {"id": text, "socket": path, "preload": the code of workers, or none}. For each line, the template
 connects five streams to the socket. The descriptors 1 to 3 belong to the worker. The descriptors 4 and 5 connect the

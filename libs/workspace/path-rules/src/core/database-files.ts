@@ -1,4 +1,4 @@
-/* Recognizes the files of SQLite and DuckDB, and the journals that belong to them (ADR 106). */
+/* Recognizes the files of SQLite and DuckDB, and the journals that belong to them (ADR 28). */
 
 /** SQLite finds its journals only by the first two endings, and DuckDB by the last one. */
 export const journalEndings = ['-wal', '-journal', '.wal'];

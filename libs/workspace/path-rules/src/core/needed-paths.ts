@@ -1,4 +1,4 @@
-/* The private paths that nodes have needed, and the answers of the submitter (ADR 139). */
+/* The private paths that nodes have needed, and the answers of the submitter (ADR 29). */
 import { contains } from '@das/kernel';
 import type { Include } from './fallbacks.js';
 import type { Role } from './zones.js';

@@ -5,7 +5,7 @@ import type { PathRules } from './zones.js';
 const systemFolders = ['/usr', '/opt', '/nix', '/snap', '/bin', '/sbin', '/lib', '/lib64'];
 
 /**
- * Returns the outermost folders of software that the workers of a node may share (ADR 109). A shared folder is another file system. So it
+ * Returns the outermost folders of software that the workers of a node may share (ADR 27). A shared folder is another file system. So it
  * must not lie within the data of the job, where `du -x` would skip it.
  */
 export function listSharedFolders(rules: PathRules): string[] {

@@ -1,4 +1,4 @@
-/* Decides what a remote node may do with each path of the submitter (ADR 122). All paths are absolute, and their folders are no links. */
+/* Decides what a remote node may do with each path of the submitter (ADR 29). All paths are absolute, and their folders are no links. */
 import type { FileEntry, PathFacts, Zone } from '@das/contracts/file-protocol';
 import { contains, getParent, listAncestors } from '@das/kernel';
 import {
@@ -68,7 +68,7 @@ const cacheInSoftware =
 /** Hugging Face notes there which files a model lacks, also when it downloads nothing. */
 const cacheInDownloads = /\/huggingface\/hub\/[^/]+\/\.no_exist(\/|$)/;
 
-/** Returns whether a path lies in a folder into which no option lets a job write (ADR 28). */
+/** Returns whether a path lies in a folder into which no option lets a job write (ADR 8). */
 export const isNeverWritable = (path: string): boolean => /\/\.(git|das)(\/|$)/i.test(path);
 
 /** Returns whether the name of a missing path in a folder of software can give it another zone than its neighbours have. */
@@ -143,7 +143,7 @@ function decideData(rules: PathRules, find: Find, path: string, traits: PathTrai
   return cache || isHidden ? 'state' : 'readable';
 }
 
-/** Returns the zone of a private path that an answer opens. A node has chosen the place, so the modes of the person still count (ADR 139). */
+/** Returns the zone of a private path that an answer opens. A node has chosen the place, so the modes of the person still count (ADR 29). */
 function decideAllowed(
   rules: PathRules,
   find: Find,

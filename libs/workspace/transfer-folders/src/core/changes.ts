@@ -1,4 +1,4 @@
-/* Compares a transfer folder before and after a part, and writes the log that the file service replays (ADR 138). */
+/* Compares a transfer folder before and after a part, and writes the log that the file service replays (ADR 30). */
 import type { FileChange, FileEntry, TransferInput } from '@das/contracts/file-protocol';
 import { pageBytesMin, toDatabaseOfScratchFile, FallbackError, fallBack } from '@das/path-rules/core';
 
@@ -49,7 +49,7 @@ function isScratchFile(path: string, { kind, bytes }: HostEntry, before: FolderS
 
 /**
  * Returns the log of a part. Each file expects what was sent: that version, or no file. `isFinal`: no local item can be writing to a file,
- * so one that the job does not name returns too (ADR 150). @throws FallbackError if a change cannot return.
+ * so one that the job does not name returns too (ADR 30). @throws FallbackError if a change cannot return.
  */
 export function listTransferChanges(states: FolderStates, isFinal = false): FileChange[] {
   const { before, after } = states;

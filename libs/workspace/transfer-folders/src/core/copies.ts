@@ -1,6 +1,6 @@
 /*
  * GNU parallel runs an item on copies of its inputs, and fetches only the files of `--return`. These functions give both kinds of host that
- * effect (ADR 149). `copies` has the inputs that `--return` does not name. No removal returns, whichever file it concerns.
+ * effect (ADR 30). `copies` has the inputs that `--return` does not name. No removal returns, whichever file it concerns.
  */
 import type { FileChange } from '@das/contracts/file-protocol';
 import { type FolderStates, isUntouched } from './changes.js';

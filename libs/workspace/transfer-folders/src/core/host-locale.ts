@@ -1,5 +1,5 @@
 /*
- * Decides the locale of items that use the programs of another machine (ADR 151). If only one category names a missing locale, the C
+ * Decides the locale of items that use the programs of another machine (ADR 30). If only one category names a missing locale, the C
  * library uses `C` for all of them. `sed` and `cut` then take the bytes of a character for characters, and write invalid text.
  */
 import type { Variables } from '@das/contracts';

@@ -1,4 +1,4 @@
-/* Decides which words keep their meaning on a host that uses its own programs (ADR 138). */
+/* Decides which words keep their meaning on a host that uses its own programs (ADR 30). */
 import type { Zone } from '@das/contracts/file-protocol';
 import { listAncestors } from '@das/kernel';
 import { findSystemFolder } from '@das/private-files/core';

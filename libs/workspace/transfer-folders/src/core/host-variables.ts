@@ -1,6 +1,6 @@
 /*
- * Decides which variables a host with its own programs gets (ADR 138). A variable for data is never unset there, because a line that
- * empties the folder `$OUT/` would then aim at the root folder of the host. Only `--host-programs` confines such a line (ADR 155).
+ * Decides which variables a host with its own programs gets (ADR 30). A variable for data is never unset there, because a line that
+ * empties the folder `$OUT/` would then aim at the root folder of the host. Only `--host-programs` confines such a line (ADR 30).
  */
 import type { Variables } from '@das/contracts';
 import type { RemoteSettings } from '@das/contracts/file-protocol';

@@ -1,4 +1,4 @@
-/* Saves the files of a part whose changes can neither return nor fall back (ADR 150). */
+/* Saves the files of a part whose changes can neither return nor fall back (ADR 30). */
 import type { FallbackReason } from '@das/contracts';
 import type { FileChange } from '@das/contracts/file-protocol';
 import { contains, getParent, listAncestors } from '@das/kernel';

@@ -1,4 +1,4 @@
-/* Chooses the entries of a project that a transfer folder gets although no command names them (ADR 148). */
+/* Chooses the entries of a project that a transfer folder gets although no command names them (ADR 30). */
 import { groupBy, contains, listAncestors } from '@das/kernel';
 
 /** An amount of files, folders and links. */

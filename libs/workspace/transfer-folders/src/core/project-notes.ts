@@ -1,4 +1,4 @@
-/* The notes about the part of a project that stays on the machine of the submitter (ADR 148). */
+/* The notes about the part of a project that stays on the machine of the submitter (ADR 30). */
 import { formatList } from '@das/contracts';
 import {
   formatBytes,

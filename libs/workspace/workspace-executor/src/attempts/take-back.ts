@@ -4,7 +4,7 @@ import type { Clock } from '@das/kernel';
 import type { RemotePart } from '../remote/remote-part.js';
 import { WaitMeter } from '../remote/wait-meter.js';
 
-/** Measures for how long an attempt on a remote node waits for files, and decides whether the leader can take it back (ADR 110). */
+/** Measures for how long an attempt on a remote node waits for files, and decides whether the leader can take it back (ADR 27). */
 export class TakeBack implements RemoteControl {
   #meter: WaitMeter | undefined;
   #part: RemotePart | undefined;

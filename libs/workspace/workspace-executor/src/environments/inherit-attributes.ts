@@ -7,7 +7,7 @@ import { type OwnContext, nodeSettings } from './own-environments.js';
 const remedy = 'das down when no job runs, and start again from this shell';
 
 /**
- * Adds the attributes of a submitter on this machine to an environment. A note names those that this node cannot give (ADR 140).
+ * Adds the attributes of a submitter on this machine to an environment. A note names those that this node cannot give (ADR 25).
  * @throws NodeIncompatibleError if the groups differ, because an item would read other files, or write files with another group.
  */
 export async function inheritAttributes(

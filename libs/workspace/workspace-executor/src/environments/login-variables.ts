@@ -4,7 +4,7 @@ import type { Variables } from '@das/contracts';
 import type { Env } from '@das/platform';
 import { isLocalVariable, shellVariables } from '@das/local-workspaces';
 
-/** The login on an SSH host, after `DAS_SSH_SETUP` (ADR 151). */
+/** The login on an SSH host, after `DAS_SSH_SETUP` (ADR 30). */
 export interface Login {
   /** Those of `das` and of the SSH session are omitted. */
   readonly variables: Variables;

@@ -14,7 +14,7 @@ import { createOwnEnvironment } from './own-environments.js';
 /** A node that cannot create a FUSE mount tries again after this time (ms), so a repair needs no restart. */
 const probeAgainMs = 10_000;
 
-/** Runs jobs remotely: in a FUSE mount of the submitter's files (ADR 83). */
+/** Runs jobs remotely: in a FUSE mount of the submitter's files (ADR 27). */
 @Injectable()
 export class MountEnvironments implements Environments {
   #mountTemplate: MountTemplate | undefined;

@@ -12,7 +12,7 @@ import { MountEnvironments } from './mount-environments.js';
 /** Far more jobs than have a part on one node at the same time. */
 const decisionsMax = 4_096;
 
-/** Decides how another host runs a job whose folder it shares over a network file system (ADR 138). */
+/** Decides how another host runs a job whose folder it shares over a network file system (ADR 30). */
 @Injectable()
 export class SharedStorage {
   /** A job keeps its decision. Otherwise a repaired mount would cut a running attempt off from its journal. */

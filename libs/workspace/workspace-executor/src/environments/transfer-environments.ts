@@ -17,7 +17,7 @@ import { WriteConfiner } from './write-confiner.js';
 /** No worker of a mount has this revision, so the two kinds never take each other's parts. */
 const revision = -1;
 
-/** Runs commands remotely with the programs of this machine. It needs neither FUSE nor namespaces (ADR 138). */
+/** Runs commands remotely with the programs of this machine. It needs neither FUSE nor namespaces (ADR 30). */
 @Injectable()
 export class TransferEnvironments implements Environments {
   readonly #locales = new InstalledLocales();

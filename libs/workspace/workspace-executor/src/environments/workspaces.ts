@@ -33,7 +33,7 @@ export interface JobPlace extends JournalPlace, CheckedManifest {
   readonly intents: IntentFolder;
 }
 
-/** Runs workspace jobs locally: in the folder of their submitter, with the submitter's variables and rights (ADR 82). */
+/** Runs workspace jobs locally: in the folder of their submitter, with the submitter's variables and rights (ADR 25). */
 @Injectable()
 export class Workspaces implements Environments {
   readonly #clients: ClientWatch;
@@ -111,7 +111,7 @@ export class Workspaces implements Environments {
       await this.sharedStorage.check(spec, checked.manifest);
       checkSlurmVariables(checked.manifest, this.env);
     }
-    // A job runs only while its client wants it (ADR 121). The leader retries until the job is cancelled or paused.
+    // A job runs only while its client wants it (ADR 26). The leader retries until the job is cancelled or paused.
     if ((await this.#clients.observe(checked.manifest)) === 'present') return checked;
     throw new NodeIncompatibleError('CLIENT_ABSENT', 'it has no contact to the client of the job', '');
   }

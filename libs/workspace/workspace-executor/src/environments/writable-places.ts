@@ -1,4 +1,4 @@
-/* Finds the places of a host that items with `--host-programs` may change, besides the folders of their worker (ADR 155). */
+/* Finds the places of a host that items with `--host-programs` may change, besides the folders of their worker (ADR 30). */
 import { mkdir, mkdtemp, readdir, realpath } from 'node:fs/promises';
 import { dirname, isAbsolute, join } from 'node:path';
 import type { Variables } from '@das/contracts';

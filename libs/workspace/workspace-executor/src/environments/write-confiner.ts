@@ -26,7 +26,7 @@ export type Confine = (
   gone: Promise<unknown>,
 ) => Promise<WorkerWorkspace>;
 
-/** Keeps the items of a job with `--host-programs` from changing the other files of this host (ADR 155). */
+/** Keeps the items of a job with `--host-programs` from changing the other files of this host (ADR 30). */
 @Injectable()
 export class WriteConfiner {
   #kernelVersion: number | undefined;

@@ -25,7 +25,7 @@ export interface IntentContext {
   readonly flusher: Flusher;
 }
 
-/** The write-ahead record of one local attempt (ADR 131). */
+/** The write-ahead record of one local attempt (ADR 26). */
 export class AttemptIntent {
   #writing: Promise<void> | undefined;
   #path: string | undefined;

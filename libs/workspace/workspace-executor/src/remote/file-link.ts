@@ -36,7 +36,7 @@ export interface LinkUser {
   readonly onDropped: (error: Error) => void;
 }
 
-/** The stream of one job to its file service (ADR 108). It opens for the first request, and again after each break. */
+/** The stream of one job to its file service (ADR 27). It opens for the first request, and again after each break. */
 export class FileLink {
   readonly #requests: OpenRequests;
   readonly #users = new Set<LinkUser>();
@@ -177,7 +177,7 @@ export class FileLink {
 export const createInvalidError = (message = 'the file service has sent an invalid reply'): Error =>
   new NodeIncompatibleError('WORKSPACE_UNAVAILABLE', message, 'Install one version of das on both machines');
 
-/** The node pauses, and its part can run anywhere, because the submitter decides about a path (ADR 139). */
+/** The node pauses, and its part can run anywhere, because the submitter decides about a path (ADR 29). */
 export class AccessPendingError extends NodeIncompatibleError {
   constructor() {
     super('ACCESS_PENDING', 'it needs your permission to read a private path', '');

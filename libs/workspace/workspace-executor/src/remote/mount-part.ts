@@ -20,7 +20,7 @@ const mounts = new WeakMap<LaunchedProcess, { readonly mount: Mount; readonly so
 /** The items of a part beyond this size (bytes) name no files. */
 const itemBytesMax = 16 * 1024 * 1024;
 
-/** A remote part whose items run with the submitter's programs, in a mount of the submitter's files (ADR 83). */
+/** A remote part whose items run with the submitter's programs, in a mount of the submitter's files (ADR 27). */
 export class MountPart extends RemotePart {
   readonly source = new PartSource(this.context.job, this.session);
   #worker: WorkerSource | undefined;

@@ -20,7 +20,7 @@ export async function readPartItems(
   return { from, texts, areFiles: input.kind === 'blocks' && input.files === true };
 }
 
-/** Returns the given paths whose changes GNU parallel would leave on the host (ADR 149). @throws the failure of the session. */
+/** Returns the given paths whose changes GNU parallel would leave on the host (ADR 30). @throws the failure of the session. */
 export async function findCopies(
   session: AttemptFileSession,
   { from, texts, areFiles }: PartItems,

@@ -6,7 +6,7 @@ import { type FileLink, createInvalidError, AccessPendingError } from './file-li
 /** Limits the requests of one update, whatever the file service answers. A whole project has ten pages. */
 const pagesMax = 100;
 
-/** The entries of the project that every part of a job gets (ADR 148). After the first part, an update usually needs one small request. */
+/** The entries of the project that every part of a job gets (ADR 30). After the first part, an update usually needs one small request. */
 export class ProjectList {
   readonly #entries = new Map<string, FileEntry>();
   #known: { readonly feed?: string; readonly revision: number } = { revision: 0 };

@@ -22,7 +22,7 @@ export interface RemotePartContext {
   readonly signal: AbortSignal;
 }
 
-/** Connects one attempt to the files of the submitter, and returns its changes before it commits (ADR 83). */
+/** Connects one attempt to the files of the submitter, and returns its changes before it commits (ADR 27). */
 export abstract class RemotePart {
   protected readonly session: AttemptFileSession;
   /** The worker that a failure of the session kills. */

@@ -21,7 +21,7 @@ interface Load {
 const restartsMax = 5;
 /** The number of requests that can be on their way. */
 const windowRequests = 6;
-/** Larger content arrives before `end` is sent (bytes). So its part can be taken back while a slow link carries it (ADR 110). */
+/** Larger content arrives before `end` is sent (bytes). So its part can be taken back while a slow link carries it (ADR 27). */
 const smallBytesMax = 32 * 1024;
 
 /**

@@ -1,4 +1,4 @@
-"""An arena is one file in shared memory with many records: the results of a session, or arguments (ADR 133).
+"""An arena is one file in shared memory with many records: the results of a session, or arguments (ADR 32).
 
 The client owns it. Writers only append, which needs no lock, and the client punches a hole for each record that it frees.
 A record fills whole pages, and begins with its label. So only its writer knows a valid reference.

@@ -145,7 +145,7 @@ def _walk_files(root: Path) -> Iterator[Path]:
 
 
 def is_environment_name(name: str) -> bool:
-    """Returns whether a file with this name is private, by the same rule as in `das` (ADR 157)."""
+    """Returns whether a file with this name is private, by the same rule as in `das` (ADR 29)."""
     original = COPY_ENDING.sub('', name)
     return bool(ENVIRONMENT_NAME.search(original)) and not TEMPLATE_NAME.search(original)
 

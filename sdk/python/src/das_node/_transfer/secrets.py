@@ -1,4 +1,4 @@
-"""Keeps the values of `env=` out of the exceptions, warnings and log records that the cluster stores (ADR 157).
+"""Keeps the values of `env=` out of the exceptions, warnings and log records that the cluster stores (ADR 29).
 
 The worker replaces these values in a pickle by asterisks, and says where they were. The client has the values, so its
 caller gets the original.

@@ -21,7 +21,7 @@ interface PartRecord {
 
 const toKey = ({ job, generation, part }: Assignment): string => `${job} ${generation} ${part}`;
 
-/** The records of the parts that remote nodes have returned, and their tombstones (ADR 107). */
+/** The records of the parts that remote nodes have returned, and their tombstones (ADR 28). */
 export class PartRecords {
   readonly #records = new Map<string, PartRecord>();
   /** For each part, the latest attempt that has begun. */

@@ -28,7 +28,7 @@ type Create = (job: NewJob, blocks: InputBlocks | undefined) => Promise<JobRecor
 
 const noEarlierJob = 'all items run, because no earlier job in this folder has the same command and parameters';
 
-/** Compares a workspace job with the earlier jobs of its series, which its client has listed (ADR 121). */
+/** Compares a workspace job with the earlier jobs of its series, which its client has listed (ADR 26). */
 @Injectable()
 export class SeriesPlannerService {
   constructor(

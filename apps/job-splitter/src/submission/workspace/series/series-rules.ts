@@ -1,4 +1,4 @@
-/* The refusals and the notes of a series (ADR 121). */
+/* The refusals and the notes of a series (ADR 26). */
 import {
   Fault,
   type ItemOutput,

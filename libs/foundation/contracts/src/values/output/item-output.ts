@@ -1,4 +1,4 @@
-/* The result of a command that runs for one item: the bytes of its two streams, and how it ended (ADR 97). */
+/* The result of a command that runs for one item: the bytes of its two streams, and how it ended (ADR 24). */
 import { z } from 'zod';
 import { count, crc32Schema, digestSchema, nodeIdSchema } from '../ids.js';
 

@@ -23,7 +23,7 @@ export const fallbackReasonSchema = z.object({
     /** The disk of the submitter is full, or has failed. `detail` is the name of the error. */
     'submitterDisk',
     'nodeDisk',
-    /** The others concern a transfer folder (ADR 138). The word in `path` would mean something else on the host. */
+    /** The others concern a transfer folder (ADR 30). The word in `path` would mean something else on the host. */
     'elsewhere',
     /** The inputs do not fit. `detail` is their size. */
     'oversized',

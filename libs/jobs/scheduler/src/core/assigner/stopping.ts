@@ -8,7 +8,7 @@ import type { TrackedJob } from './tracker/tracked-job.js';
 
 /*
  * The store accepts no commit of an ended job. So before a job is cancelled or fails, its nodes commit the items that have finished.
- * Otherwise a retry would run these items again (ADR 99).
+ * Otherwise a retry would run these items again (ADR 5).
  */
 
 /** Returns whether the next step of the job must wait for running parts. Asks their nodes to commit the finished items. */

@@ -10,7 +10,7 @@ import { type WorkspaceJob, listAttemptsOn, listRemoteNodes } from './workspace-
 import { countWaitingItems } from './remote-benefit.js';
 import { isStillQueued } from './take-backs.js';
 
-/* A busy remote node gets one more part, and fetches its inputs while it waits for a slot. A take-back withdraws it at no cost (ADR 110). */
+/* A busy remote node gets one more part, and fetches its inputs while it waits for a slot. A take-back withdraws it at no cost (ADR 27). */
 
 /** Longer items gain little, and a queued one would delay a new job for long (ms). */
 const itemMsMax = 10_000;

@@ -4,7 +4,7 @@ import { PendingParts } from '../assigner/queues/pending-parts.js';
 import { RankedQueue } from '../assigner/queues/ranked-queue.js';
 import { JobParts, type PartFacts, type TrackedPart } from '../assigner/tracker/job-parts.js';
 
-/* A pin keeps a part on a local node. The part has started locally, or a remote node has given it up (ADR 103). */
+/* A pin keeps a part on a local node. The part has started locally, or a remote node has given it up (ADR 27). */
 
 /** The stored facts about the place of a part. */
 interface Place {

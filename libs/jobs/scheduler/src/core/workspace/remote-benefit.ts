@@ -5,7 +5,7 @@ import type { LiveAttempt } from '../assigner/tracker/tracked-node.js';
 import type { RemoteBenefitEstimate } from './workspace-fits.js';
 import { type WorkspaceJob, listAttemptsOn, listLocalNodes, listRemoteNodes } from './workspace-job.js';
 
-/* Decides whether a remote node would make a job end sooner (ADR 110). */
+/* Decides whether a remote node would make a job end sooner (ADR 27). */
 
 /** A first part below this age says nothing about its items, because it includes the start of its worker (ms). */
 const ageMsMin = 200;

@@ -9,9 +9,9 @@ import type { AssignerState } from '../assigner/state.js';
 import type { AttemptFacts } from './workspace-fits.js';
 import { type WorkspaceJob, listAttemptsOn, listLocalNodes, listRemoteNodes } from './workspace-job.js';
 
-/* Estimates from the measurements of a remote attempt. A wrong estimate only costs time (ADR 110). */
+/* Estimates from the measurements of a remote attempt. A wrong estimate only costs time (ADR 27). */
 
-/** CPU time of the submitter for each fetched byte and for each request (ms). Measured with the transport of ADR 108. */
+/** CPU time of the submitter for each fetched byte and for each request (ms). Measured on the stream to a remote node. */
 const servingMs = { byte: 11e-6, request: 0.3 };
 /** Time from a take-back to the local start of the part (ms). */
 const handOverMs = 100;
@@ -50,7 +50,7 @@ function hasMostlyWaited(before: RemoteProgress | undefined, after: RemoteProgre
 
 /*
  * Asks remote nodes to return parts that would delay their job. The node decides. The attempt stays live until the node reports that its worker
- * has ended, so a part never runs at two places (ADR 110).
+ * has ended, so a part never runs at two places (ADR 27).
  */
 
 /** Interval at which a request is repeated (ms). It can be lost, or arrive before its assignment. */

@@ -1,4 +1,4 @@
-/* Decides which earlier jobs of a series count for a new one (ADR 121). */
+/* Decides which earlier jobs of a series count for a new one (ADR 26). */
 import {
   type JobCounts,
   type JobRecord,

@@ -1,4 +1,4 @@
-/* For each item of a new job, the newest earlier job that contains it decides whether it is done (ADR 121). */
+/* For each item of a new job, the newest earlier job that contains it decides whether it is done (ADR 26). */
 import { LineIndex } from './line-index.js';
 
 /** State of a claim that is not done, and whose items have different lines. */

@@ -1,7 +1,7 @@
 import type { Migration } from '../migration.js';
 import { describeRelation } from './readable-schema/describe.js';
 
-/** The positions and leases of the consumer groups (ADR 168). */
+/** The positions and leases of the consumer groups (ADR 33). */
 export const consumerGroups: Migration = {
   name: 'ConsumerGroups_1799280000000',
   statements: [

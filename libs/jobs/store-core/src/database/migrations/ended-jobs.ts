@@ -1,6 +1,6 @@
 import type { Migration } from '../migration.js';
 
-/** The stream of each user's ended jobs (ADR 146). A row gets its number `no` only after its transaction has committed. */
+/** The stream of each user's ended jobs (ADR 33). A row gets its number `no` only after its transaction has committed. */
 export const endedJobs: Migration = {
   name: 'EndedJobs_1798934400000',
   statements: [

@@ -1,7 +1,7 @@
 import type { Migration } from '../migration.js';
 import { describeRelation } from './readable-schema/describe.js';
 
-/** The counters behind the metrics of jobs (ADR 171). The migration also drops an index that no statement has used. */
+/** The counters behind the metrics of jobs (ADR 22). The migration also drops an index that no statement has used. */
 export const jobMetrics: Migration = {
   name: 'JobMetrics_1799366400000',
   statements: [

@@ -15,7 +15,7 @@ export const countFunctionSql = `create or replace function count_ended_job() re
     end $$`;
 
 /**
- * Keeps lists and totals fast when the database has a million jobs (ADR 175). Triggers maintain the totals, so they are also right while
+ * Keeps lists and totals fast when the database has a million jobs (ADR 15). Triggers maintain the totals, so they are also right while
  * a store of an older version ends or deletes jobs. A trigger only inserts, because jobs that update the same row would wait for each other.
  */
 export const manyJobs: Migration = {

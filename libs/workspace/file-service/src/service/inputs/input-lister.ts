@@ -27,7 +27,7 @@ type Request = Extract<FileRequest, { ask: 'inputs' }>;
 /** Number of lists whose later pages have not been requested yet. */
 const openListsMax = 16;
 
-/** Lists the files of a part for a host without a mount (ADR 138). The items come from the host, so they grant nothing. */
+/** Lists the files of a part for a host without a mount (ADR 30). The items come from the host, so they grant nothing. */
 export class InputLister {
   readonly #lists = new LRUCache<string, readonly TransferInput[]>({ max: openListsMax });
   readonly #words: ItemWords;

@@ -14,7 +14,7 @@ export interface Reach {
   readonly hasSecretNames: boolean;
 }
 
-/** Recognizes the private entries that a word reaches without naming them: by a folder, a pattern or a link (ADR 155). */
+/** Recognizes the private entries that a word reaches without naming them: by a folder, a pattern or a link (ADR 30). */
 export class PrivateEntries {
   /** `folder` is the working directory. */
   constructor(

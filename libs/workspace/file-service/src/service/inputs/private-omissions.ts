@@ -52,7 +52,7 @@ function appendWithoutLink(path: string, text: string): void {
 }
 
 /**
- * Keeps hosts out of a job until the submitter has decided on each private entry that the project would lack there (ADR 155). A script that
+ * Keeps hosts out of a job until the submitter has decided on each private entry that the project would lack there (ADR 30). A script that
  * reads `conf/*.yaml` would otherwise succeed with the remaining files.
  */
 export class PrivateOmissions {

@@ -26,7 +26,7 @@ interface State {
 type Verdict = Pick<State, 'entry' | 'reason'>;
 
 /**
- * The entries of a project that travel although no command names them (ADR 148). The paths are chosen once, so the outputs of the job do not
+ * The entries of a project that travel although no command names them (ADR 30). The paths are chosen once, so the outputs of the job do not
  * travel back to the hosts. Each change of a chosen path gets a revision, so a node asks only for what it does not know yet. All methods throw
  * file system errors.
  */

@@ -33,7 +33,7 @@ interface SenderContext extends Pick<OmissionContext, 'questions' | 'selectNamed
 export const findSentProject = ({ transfer, folder }: WorkspaceManifest, { root }: JobRules): string | undefined =>
   transfer?.when === 'always' && root !== undefined && contains(root, resolveLinks(folder)) ? root : undefined;
 
-/** Sends the project of a job to its hosts, and tells the submitter what stays (ADR 148). */
+/** Sends the project of a job to its hosts, and tells the submitter what stays (ADR 30). */
 export class ProjectSender {
   #feed: ProjectFeed | undefined;
   #privateOmissions: PrivateOmissions | undefined;

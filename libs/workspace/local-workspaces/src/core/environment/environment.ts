@@ -1,4 +1,4 @@
-/* Compares the environment of a job with that of its continuation (ADR 121). */
+/* Compares the environment of a job with that of its continuation (ADR 26). */
 import type { Environment, WorkspaceManifest } from '../manifest.js';
 import { combineVariables, selectJobVariables } from '../variables.js';
 import { shellVariables, toFunctionName } from '../named-variables.js';

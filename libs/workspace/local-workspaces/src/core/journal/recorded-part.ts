@@ -1,4 +1,4 @@
-/* The results of a part whose changes a remote node has returned. A later attempt commits them, and runs none of their items (ADR 107). */
+/* The results of a part whose changes a remote node has returned. A later attempt commits them, and runs none of their items (ADR 28). */
 import type { FilledRow } from '@das/executor-core';
 
 const lineEnd = 0x0a;

@@ -1,5 +1,5 @@
 /*
- * The format of a journal (ADR 102). The worker writes the same lines: libs/runtime/workers/python/das_worker/journal.py.
+ * The format of a journal (ADR 26). The worker writes the same lines: libs/runtime/workers/python/das_worker/journal.py.
  *
  * Each line has a CRC-32, a space and a record as ASCII JSON. The last line is a dot, which the next record overwrites. So a reader also
  * notices a file that was truncated between two records.

@@ -1,5 +1,5 @@
 /*
- * Decides which items of a part have finished in earlier attempts, and which ones run a second time (ADR 102).
+ * Decides which items of a part have finished in earlier attempts, and which ones run a second time (ADR 26).
  *
  * An attempt takes these steps, in this order:
  *   1. It creates its own journal, whose name survives a power cut.

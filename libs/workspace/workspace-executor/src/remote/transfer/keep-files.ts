@@ -19,7 +19,7 @@ interface FallbackPart {
 }
 
 /**
- * Returns the files of a part into a new folder of the submitter (ADR 150). That is an ordinary transaction, so all checks of the file
+ * Returns the files of a part into a new folder of the submitter (ADR 30). That is an ordinary transaction, so all checks of the file
  * service apply. Returns undefined if the part has no file, or if the service refuses them there too. Never rejects.
  */
 export async function keepFiles(

@@ -35,7 +35,7 @@ const missingFolder =
 /** The messages of the C library, Go, Node.js and Java. */
 const deniedAccess = /[Pp]ermission denied|AccessDeniedException/;
 
-/** A remote part whose items run with the programs of this machine, on copies of the project and of the files that they name (ADR 138). */
+/** A remote part whose items run with the programs of this machine, on copies of the project and of the files that they name (ADR 30). */
 export class TransferPart extends RemotePart {
   /** Set if the writes of the items are confined. Receives the first line that reports a denied access, and never rejects. */
   onDenial: ((line: string) => Promise<void>) | undefined;

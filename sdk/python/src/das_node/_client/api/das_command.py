@@ -1,4 +1,4 @@
-"""Runs the command `das`, which does all that needs the private files of the user (ADR 87)."""
+"""Runs the command `das`, which does all that needs the private files of the user (ADR 31)."""
 
 from __future__ import annotations
 

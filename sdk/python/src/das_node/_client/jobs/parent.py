@@ -1,4 +1,4 @@
-"""The job whose call submits a job. That call lends its slot to the new job, so it can wait for it (ADR 164)."""
+"""The job whose call submits a job. That call lends its slot to the new job, so it can wait for it (ADR 4)."""
 
 from __future__ import annotations
 

@@ -127,7 +127,7 @@ class WorkspaceMode:
 
 
 def _describe_program(spec: Mapping[str, Any]) -> dict[str, Any]:
-    """Returns the facts from which `das` decides whether a job may leave this machine (ADR 157)."""
+    """Returns the facts from which `das` decides whether a job may leave this machine (ADR 29)."""
     script = getattr(sys.modules.get('__main__'), '__file__', None)
     facts = {
         'folder': script and os.path.dirname(os.path.abspath(script)),

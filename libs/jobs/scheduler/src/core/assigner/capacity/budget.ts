@@ -62,7 +62,7 @@ function mayGrowParts({ jobs }: AssignerState, { record: { spec }, fits }: Track
 }
 
 /**
- * Returns the longer target duration that applies while much work remains (ms), or else 0 (ADR 132). `partItems` is the size of a part that
+ * Returns the longer target duration that applies while much work remains (ms), or else 0 (ADR 2). `partItems` is the size of a part that
  * is already cut.
  */
 export function calculateGrownTargetMs(state: AssignerState, job: TrackedJob, partItems = 0): number {

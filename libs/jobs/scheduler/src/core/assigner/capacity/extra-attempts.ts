@@ -10,7 +10,7 @@ import type { NodeChooser } from './choose-node.js';
 
 /*
  * A caller waits for each call of a pool. So a pool that has nothing running does not wait until another job frees a slot. It gets one
- * extra attempt, which has no slot and shares the cores of its node (ADR 164).
+ * extra attempt, which has no slot and shares the cores of its node (ADR 4).
  */
 
 /**

@@ -10,7 +10,7 @@ import { type TrackedNode, isLoan } from '../tracker/tracked-node.js';
 /*
  * An item that submits a job usually waits for it, and keeps its slot. If all slots wait in this way, no nested job could start. So each
  * attempt lends its slot to one attempt of a nested job. The slot is never free, because the next item of the outer job would take it, and
- * wait too (ADR 100).
+ * wait too (ADR 4).
  */
 
 /** Calls `assign` for each nested job that can start an attempt in a lent slot. A job borrows one slot at a time. */

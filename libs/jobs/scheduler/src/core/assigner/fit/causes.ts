@@ -11,7 +11,7 @@ import type { AssignerState } from '../state.js';
 import type { TrackedJob } from '../tracker/tracked-job.js';
 import { toStoredFit } from '../tracker/fit-transitions.js';
 
-/* The leader records in the node statistics of a job why a node has not run an item, at the moment when it sees the cause (ADR 123). */
+/* The leader records in the node statistics of a job why a node has not run an item, at the moment when it sees the cause (ADR 27). */
 
 /** Lets the next plan store the state and the causes of a node. */
 export function saveFit(state: AssignerState, { record, fits }: TrackedJob, node: NodeId): void {

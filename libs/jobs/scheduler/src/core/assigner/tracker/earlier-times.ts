@@ -8,7 +8,7 @@ const describeWork = ({ workerKey, options }: JobSpec): string | undefined =>
   workerKey && `${workerKey}${JSON.stringify(options.context ?? {})}`;
 
 /**
- * The time per item of the jobs that share workers (ADR 166). A small job would end before its own measurement helps. A wrong time only
+ * The time per item of the jobs that share workers (ADR 31). A small job would end before its own measurement helps. A wrong time only
  * costs time, because each part has a time slice.
  */
 export class EarlierTimes {

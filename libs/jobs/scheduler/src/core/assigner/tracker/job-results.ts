@@ -71,7 +71,7 @@ export class JobResults {
     this.fail(fatal);
   }
 
-  /** The files of further items could probably not return either. The running ones may finish, so that their files are kept too (ADR 150). */
+  /** The files of further items could probably not return either. The running ones may finish, so that their files are kept too (ADR 30). */
   #noteHalt(failure: Failure | undefined): void {
     if (failure?.code === 'FILES_KEPT') this.halting ??= failure;
   }

@@ -18,7 +18,7 @@ export interface LiveAttempt {
   committing: boolean;
   /** Number of slots that the attempt occupies. It is 0 in a slot that another job has lent, and for an extra attempt. */
   slots: number;
-  /** The attempt of a pool runs in addition to those in the slots of its node (ADR 164). */
+  /** The attempt of a pool runs in addition to those in the slots of its node (ADR 4). */
   isExtra: boolean;
   /** See {@link JobAttempts}. */
   jobSlot?: number | undefined;
