@@ -13,8 +13,10 @@ export class EnvironmentsService {
   ) {}
 
   create(attempt: AttemptView): Environment {
-    if (getMode(attempt.spec) === 'sandbox') return { open: () => this.sandboxes.open(attempt.spec) };
-    return this.workspaces?.createEnvironment(attempt) ?? { open: refuseWorkspace };
+    const { spec } = attempt;
+    if (getMode(spec) === 'sandbox')
+      return { open: () => this.sandboxes.open(spec), mayHaveEffects: () => this.sandboxes.permitsEffects(spec) };
+    return this.workspaces?.createEnvironment(attempt) ?? { open: refuseWorkspace, mayHaveEffects: () => false };
   }
 
   /** Returns what a worker needs to parse a script of a workspace. @throws NodeIncompatibleError. */

@@ -1,5 +1,5 @@
 import process from 'node:process';
-import type { JobSpec } from '@das/contracts';
+import { type JobSpec, canHaveEffects, confinesWorkers } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import { NODE_ID } from '@das/platform';
 import { createThreadEnvironment } from '@das/sandbox';
@@ -23,6 +23,12 @@ export class Sandboxes {
     private readonly workers: WorkersService,
     private readonly logs: JobLogsService,
   ) {}
+
+  /** Returns whether the sandbox of a job lets it change anything outside. */
+  permitsEffects(spec: JobSpec): boolean {
+    const { sandbox, sharesWritable } = this.workers;
+    return canHaveEffects(spec, confinesWorkers({ sandbox: sandbox.layer, sharesWritable }));
+  }
 
   async open(spec: JobSpec): Promise<WorkerSetup> {
     const { network = false, venv, cpus, read, write } = spec.options;

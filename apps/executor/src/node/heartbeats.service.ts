@@ -78,7 +78,7 @@ export class HeartbeatsService {
   }
 
   #describeWorkers() {
-    const { pools, limits, python, sandbox, sandboxWarning, tools } = this.workers;
+    const { pools, limits, python, sandbox, sandboxWarning, sharesWritable, tools } = this.workers;
     const { cgroupLimits } = tools.reaper;
     return {
       limits,
@@ -89,7 +89,7 @@ export class HeartbeatsService {
       // The mode `none` would mean that the node runs scripts unconfined.
       sandbox: pools.sandboxRefusal ? undefined : sandbox.layer,
       sandboxWarning,
-      ...(this.settings.DAS_SCRIPT_WRITE_PATHS.length > 0 && { sharesWritable: true }),
+      ...(sharesWritable && { sharesWritable }),
       ...(cgroupLimits === undefined ? {} : { cgroupLimits: [...cgroupLimits] }),
     } satisfies Partial<ExecutorHeartbeat>;
   }

@@ -66,6 +66,8 @@ export class WorkersService implements OnModuleInit {
   /** Why scripts do not run in the strongest sandbox. Undefined if they do, or if the node needs none. */
   sandboxWarning: string | undefined;
   readonly slots: number;
+  /** Every job can write to some folders of the node. */
+  readonly sharesWritable: boolean;
   /** The directory for the private folders of workers. */
   readonly #folder: string;
   #reaper: WorkerReaper | undefined;
@@ -82,6 +84,7 @@ export class WorkersService implements OnModuleInit {
     private readonly variables: VariablesService,
   ) {
     this.slots = settings.DAS_SLOTS;
+    this.sharesWritable = settings.DAS_SCRIPT_WRITE_PATHS.length > 0;
     this.#folder = getScratchFolder(settings, node);
   }
 

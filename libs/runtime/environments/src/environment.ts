@@ -4,12 +4,17 @@ import type { Page } from '@das/workers';
 import type { WorkerSetup } from './worker-setup.js';
 
 /**
- * The place in which one attempt runs. A sandbox implements only {@link open}. The other members exist for workspace jobs, whose items
+ * The place in which one attempt runs. A sandbox implements only the first two members. The others exist for workspace jobs, whose items
  * change real files, and can run on a machine that lacks these files.
  */
 export interface Environment {
   /** Called when the attempt gets its slot. @throws NodeIncompatibleError if this node cannot run the job. Nothing was started then. */
   open(slot: Slot): Promise<WorkerSetup>;
+  /**
+   * Returns false only with a proof that the items which have begun so far have changed nothing outside of their worker, or that their
+   * changes are discarded. The attempt itself knows about locks.
+   */
+  mayHaveEffects(): boolean;
   /** Called while the attempt waits for its slot. */
   prepare?(): void;
   /** Called after {@link open}. No item starts before it resolves. */

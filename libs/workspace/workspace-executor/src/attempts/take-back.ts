@@ -1,4 +1,4 @@
-import type { RemoteProgress } from '@das/contracts';
+import { type RemoteProgress, mayRunAgain } from '@das/contracts';
 import type { AttemptView, RemoteControl } from '@das/environments';
 import type { Clock } from '@das/kernel';
 import type { RemotePart } from '../remote/remote-part.js';
@@ -12,13 +12,17 @@ export class TakeBack implements RemoteControl {
 
   constructor(private readonly attempt: AttemptView) {
     const { spec, assignment } = attempt;
-    this.#isFinal =
-      assignment.remoteUse !== 'trial' || spec.command?.once === true || (spec.options.write?.length ?? 0) > 0;
+    this.#isFinal = assignment.remoteUse !== 'trial' || spec.command?.once === true;
   }
 
-  /** Whether a second run could repeat an effect of this one. */
+  /** Whether a remote attempt has done something that the discarding of its changes does not undo. */
+  get mayHaveEffects(): boolean {
+    const { write = [] } = this.attempt.spec.options;
+    return write.length > 0 || this.attempt.hasOtherEffects() || this.#part?.mustStay === true;
+  }
+
   get #mustStay(): boolean {
-    return this.#isFinal || this.attempt.hasOtherEffects() || this.#part?.mustStay === true;
+    return this.#isFinal || !mayRunAgain({ mayHaveEffects: this.mayHaveEffects });
   }
 
   /** Must be called when the attempt gets its slot. */

@@ -29,6 +29,10 @@ export class WorkspaceEnvironment implements Environment {
     this.#records = new LocalRecords(context, attempt);
   }
 
+  mayHaveEffects(): boolean {
+    return this.#setup?.remotePart === undefined || this.remote.mayHaveEffects;
+  }
+
   /** A local node writes its records. A remote one fetches the extents of the inputs, but no other answer, which could become outdated. */
   prepare(): void {
     const { spec, assignment, signal, items } = this.attempt;

@@ -1,4 +1,4 @@
-import { type NodeAttempt, getMode, benignEndReasons, nameItem } from '@das/contracts';
+import { type NodeAttempt, benignEndReasons, canHaveEffects, mayRunAgain, nameItem } from '@das/contracts';
 import { getBudgetMs } from './capacity/budget.js';
 import type { NodeChooser } from './capacity/choose-node.js';
 import { findNextPending, mayStartAttempt } from './conditions/ready-jobs.js';
@@ -85,9 +85,10 @@ function isStraggler(state: AssignerState, { job, part, node }: Located, itemMs:
 /** Returns whether the user permits speculative attempts, or the sandbox of the node proves that the job has no effects outside of it. */
 function mayRunTwice({ record, extension }: TrackedJob, { node, isConfined }: TrackedNode): boolean {
   if (extension?.describeNode(node).forbidsSpeculation) return false;
-  const { speculativeAttempts, network = false, write = [], gpus = 0, rate } = record.spec.options;
-  const isSandboxed = isConfined && getMode(record.spec) === 'sandbox';
-  return speculativeAttempts ?? (isSandboxed && !network && write.length === 0 && gpus === 0 && rate === undefined);
+  const { speculativeAttempts, gpus = 0, rate } = record.spec.options;
+  const isWanted = speculativeAttempts ?? (gpus === 0 && rate === undefined);
+  const mayHaveEffects = canHaveEffects(record.spec, isConfined);
+  return isWanted && mayRunAgain({ mayHaveEffects, isRequested: speculativeAttempts === true });
 }
 
 function startSpeculative(

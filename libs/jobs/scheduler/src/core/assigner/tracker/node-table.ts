@@ -1,4 +1,4 @@
-import { type ExecutorHeartbeat, toAttemptKey, toLabelledNode } from '@das/contracts';
+import { type ExecutorHeartbeat, confinesWorkers, toAttemptKey, toLabelledNode } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import { NodeQueue } from './node-queue.js';
 import { Table } from './table.js';
@@ -40,7 +40,7 @@ export class NodeTable extends Table<NodeId, TrackedNode> {
     const { epoch, slots, gpus = 0, workerMemoryBytes, draining, drained = false } = heartbeat;
     this.setCapacity(node, { epoch, slots, gpus, workerMemoryBytes, draining, drained });
     node.newOptions = heartbeat.newOptions;
-    node.isConfined = (heartbeat.sandbox ?? 'none') !== 'none' && heartbeat.sharesWritable !== true;
+    node.isConfined = confinesWorkers(heartbeat);
     node.labelled = toLabelledNode(heartbeat.node, heartbeat.id, heartbeat.labels);
   }
 

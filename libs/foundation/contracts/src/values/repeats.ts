@@ -1,0 +1,45 @@
+import { z } from 'zod';
+import { getMode } from './job-mode.js';
+import type { SandboxMode } from './sandbox.js';
+
+/* Decides whether an item that has begun may run again. Every path that repeats work asks `mayRunAgain`. */
+
+/** What is known about a run of an item that has begun, and has no result. */
+export interface EarlierRun {
+  /** False only with a proof that the run has changed nothing outside of its worker, or that its changes were discarded. */
+  readonly mayHaveEffects: boolean;
+  /** Its machine, its node, its lease or its stored result was lost. A crash of its worker is no loss, but a failure of the item. */
+  readonly isLost?: boolean;
+  /** The user has asked for another run: the item has a retry left, or the job has switched speculative attempts on. */
+  readonly isRequested?: boolean;
+}
+
+/** Returns whether an item may run again. Otherwise it must fail with the cause, because items send mails and charge cards. */
+export const mayRunAgain = ({ mayHaveEffects, isLost = false, isRequested = false }: EarlierRun): boolean =>
+  isLost || isRequested || !mayHaveEffects;
+
+/** The reasons for which an item runs again although its earlier run may have had effects. The status of a job counts these items. */
+export const repeatCauseSchema = z
+  .enum(['retry', 'lost', 'speculation'])
+  .describe(
+    'retry: the item had failed, and had a retry left; lost: its node or its result was lost; speculation: it was slow, and the job permits speculative attempts',
+  );
+export type RepeatCause = z.infer<typeof repeatCauseSchema>;
+
+/** Returns whether the workers of a node reach nothing but what their job requests. */
+export const confinesWorkers = (node: {
+  readonly sandbox?: SandboxMode | undefined;
+  readonly sharesWritable?: boolean | undefined;
+}): boolean => (node.sandbox ?? 'none') !== 'none' && node.sharesWritable !== true;
+
+/** Returns whether a job can have effects outside of its workers. On a confining node, a sandbox needs the network or a folder for that. */
+export function canHaveEffects(
+  spec: {
+    readonly workspace?: unknown;
+    readonly options: { readonly network?: boolean | undefined; readonly write?: readonly string[] | undefined };
+  },
+  isConfined: boolean,
+): boolean {
+  const { network = false, write = [] } = spec.options;
+  return !isConfined || getMode(spec) !== 'sandbox' || network || write.length > 0;
+}
