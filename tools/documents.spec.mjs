@@ -30,7 +30,8 @@ const commentReferences = /(?<![\w/.@-])(docs\/[\w./-]*\w)(?:#([\w-]*\w))?/g;
 /** Returns whether the file exists, and has a heading with this anchor if one is given. GitHub derives the anchors from the headings. */
 function exists([file, anchor]) {
   if (!existsSync(join(root, file))) return false;
-  if (anchor === undefined) return true;
+  // The build of the site checks the links to generated sections.
+  if (anchor === undefined || read(file).includes('<!--@include:')) return true;
   const headings = [...read(file).matchAll(/^#+ (.+)$/gm)].map(([, heading]) => toAnchor(heading));
   return headings.includes(anchor);
 }

@@ -3,19 +3,17 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { formatAs } from './format.mjs';
-import { formatRest, updateNats } from './reference/api.mjs';
+import { updateNats } from './reference/api.mjs';
 import { createAsyncApi } from './reference/asyncapi/document.mjs';
 import { formatCli } from './reference/cli.mjs';
 import { formatDecisions } from './reference/decisions.mjs';
 import { formatErrors } from './reference/errors.mjs';
 import { updateGnuOptions } from './reference/gnu-options.mjs';
-import { formatMessages } from './reference/messages.mjs';
 import { formatOptions } from './reference/options.mjs';
 import { formatPaths } from './reference/paths.mjs';
 import { formatPythonHeads } from './reference/python-heads.mjs';
 import { formatPythonKeywords } from './reference/python-keywords.mjs';
 import { formatPython } from './reference/python.mjs';
-import { formatSchema } from './reference/schema.mjs';
 import { formatSettingNames, formatSettings } from './reference/settings.mjs';
 import { formatVariables } from './reference/variables.mjs';
 
@@ -25,20 +23,15 @@ const rulesFile = 'infra/prometheus/alerts.yml';
 const read = (path) => readFileSync(join(root, path), 'utf8');
 const addNotice = (page) => `<!-- Do not edit: \`node tools/generate-docs.mjs\` generates this page. -->\n\n${page}`;
 
-const asyncApi = createAsyncApi();
-
 let outdated = 0;
 for (const [path, generate] of [
   ['docs/reference/cli.md', () => addNotice(formatCli())],
-  ['docs/reference/rest.md', () => addNotice(formatRest())],
   ['docs/reference/settings.md', () => addNotice(formatSettings())],
   ['docs/reference/options.md', () => addNotice(formatOptions())],
   ['docs/reference/errors.md', () => addNotice(formatErrors())],
-  ['docs/reference/asyncapi.json', () => JSON.stringify(asyncApi)],
-  ['docs/reference/messages.md', () => addNotice(formatMessages(asyncApi))],
+  ['docs/reference/asyncapi.json', () => JSON.stringify(createAsyncApi())],
   ['docs/reference/paths.md', () => addNotice(formatPaths())],
   ['docs/reference/variables.md', () => addNotice(formatVariables())],
-  ['docs/internals/schema.md', () => addNotice(formatSchema())],
   ['docs/adr/index.md', () => addNotice(formatDecisions())],
   ['docs/reference/nats.md', () => updateNats(readFileSync(join(root, 'docs/reference/nats.md'), 'utf8'))],
   [parallelPage, () => updateGnuOptions(readFileSync(join(root, parallelPage), 'utf8'))],

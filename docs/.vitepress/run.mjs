@@ -1,9 +1,10 @@
 // `npm run docs`: builds the site into the folder `dist` next to this file. With `--serve`, shows a live preview.
-// The site has its own packages, so that the first start of a clone does not have to install them.
+// The site has its own packages, so that the first start of a clone does not have to install them. The project must be built.
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { writeLongLists } from '../../tools/reference/long-lists.mjs';
 
 const docs = join(import.meta.dirname, '..');
 const { serve } = parseArgs({ options: { serve: { type: 'boolean' } } }).values;
@@ -20,4 +21,5 @@ if (!existsSync(installed) || readFileSync(installed, 'utf8') !== lock) {
   run('npm', ['ci', '--include=dev', '--ignore-scripts']);
   writeFileSync(installed, lock);
 }
+writeLongLists();
 run(process.execPath, ['node_modules/vitepress/bin/vitepress.js', serve ? 'dev' : 'build']);

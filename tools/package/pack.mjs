@@ -10,6 +10,7 @@ import { buildWheel } from './wheel.mjs';
 await prepareBuild();
 const { globSync } = await import('tinyglobby');
 const { build } = await import('vite');
+const { includeLongLists } = await import('../reference/long-lists.mjs');
 
 const root = resolve(import.meta.dirname, '../..');
 const fonts = join(root, 'node_modules/@fontsource-variable');
@@ -58,11 +59,11 @@ function copyFiles(folder) {
   for (const file of globSync(files, { cwd: root })) cpSync(join(root, file), join(folder, file));
 }
 
-/** The documents also link to decision records, examples and sources, which only the clone has. */
-function removeDeadLinks(folder) {
+/** Adds the generated lists, and removes the links to decision records, examples and sources, which only the clone has. */
+function completePages(folder) {
   for (const page of globSync(['*.md', 'docs/**/*.md'], { cwd: folder })) {
     const isIn = (base, path) => existsSync(join(base, dirname(page), path));
-    const text = readFileSync(join(folder, page), 'utf8');
+    const text = includeLongLists(readFileSync(join(folder, page), 'utf8'));
     writeFileSync(
       join(folder, page),
       unlink(text, (path) => isIn(root, path) && !isIn(folder, path)),
@@ -94,7 +95,7 @@ await packFolder(process.argv[2], async (folder) => {
   await bundle('apps/dashboard', folder);
   addFontLicences(folder);
   copyFiles(folder);
-  removeDeadLinks(folder);
+  completePages(folder);
   await buildWheel(join(folder, 'sdk/python'));
   return createManifest();
 });

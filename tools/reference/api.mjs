@@ -1,4 +1,4 @@
-// Generates docs/reference/rest.md and the requests in docs/reference/nats.md from the table of operations.
+// Generates the lists of docs/reference/rest.md and the requests in docs/reference/nats.md from the table of operations.
 import { z } from 'zod';
 import { openApiDocument } from '../../apps/job-splitter/dist/operations/openapi.js';
 import { api, submissionSchema } from '../../libs/foundation/contracts/dist/index.js';
@@ -28,16 +28,6 @@ const modules = await Promise.all(
   Object.keys(headings).map((name) => import(`../../libs/foundation/contracts/dist/api/${name}.js`)),
 );
 const findHeading = (id) => Object.values(headings).at(modules.findIndex((module) => id in module));
-
-const introduction = `# The REST API
-
-Every node except a worker serves this API, and \`das status\` shows the addresses. \`GET /openapi.json\` returns the same operations as an OpenAPI document, from which you can generate a client.
-
-- **Token.** Send the token of the cluster in the header \`Authorization: Bearer TOKEN\`. It is in the file \`token\` in the home of the cluster.
-- **Jobs.** In a path, \`{id}\` is the ID of a job, or \`last\` for the newest one.
-- **Fields.** A field in bold is required in a request, and always present in a reply.
-- **Private** operations exist for the dashboard, and can change in any version. In the OpenAPI document, they have \`x-internal\`.
-- **Errors.** Each operation can reply with a [Problem](#problem) (\`application/problem+json\`). [Errors](errors.md) lists the codes with their HTTP status, and shows which requests you can repeat.`;
 
 const privateMark = '**Private.** ';
 
@@ -78,7 +68,6 @@ export function formatRest() {
       Object.entries(paths[path]).map(([method, one]) => ({ ...one, route: `${method.toUpperCase()} ${path}` })),
     );
   return joinBlocks(
-    introduction,
     Object.values(headings).map((heading) => [
       `## ${heading}`,
       operations.filter(({ operationId }) => findHeading(operationId) === heading).map(formatOperation),

@@ -1,4 +1,4 @@
-// Generates docs/reference/messages.md from the AsyncAPI document.
+// Generates the lists of docs/reference/messages.md from the AsyncAPI document.
 import { toAnchor } from '../../docs/.vitepress/anchor.mjs';
 import { rules } from './asyncapi/texts.mjs';
 import { formatFields, formatType } from './fields.mjs';
@@ -6,14 +6,6 @@ import { formatFacts, formatSentence, formatText, joinBlocks } from './markdown.
 
 /** With this depth, a list shows all nested fields. */
 const anyDepth = -Infinity;
-
-const introduction = `# Messages between the services
-
-This page lists the messages that each service handles and sends. Use it to [replace a service](../guides/cluster/replace-a-service.md). It is derived from [asyncapi.json](asyncapi.json), an AsyncAPI 3 document with the complete JSON Schemas. These messages [can change in any release](stability.md). Clients use the [API over NATS](nats.md) instead.
-
-A field in bold is required. In Node.js, import the declaration of a message from \`@das/contracts\`, and pass it to the [bus](../../libs/foundation/messaging/src/ports/service-bus.ts) of the service, which follows all rules of this page.
-
-The lists come from the code of the services. They include messages that a service sends only in rare situations, or that one of its shared classes can send.`;
 
 const getName = ({ $ref }) => $ref.split('/').at(-1);
 const formatParagraphs = (text) => text.split('\n\n').map(formatText);
@@ -95,7 +87,6 @@ export function formatMessages(document) {
       .filter((name) => name.endsWith('Headers') === isHeader)
       .map((name) => [`### ${name}`, formatSentence(schemas[name].description), formatFields(schemas[name], anyDepth)]);
   return joinBlocks(
-    introduction,
     ['## Rules', rules],
     Object.values(tags).map((tag) => formatService(tag, operations)),
     '## Headers',

@@ -1,9 +1,6 @@
-// Generates docs/internals/schema.md from the statements of the migrations, so that it needs no running Postgres.
+// Generates the lists of docs/internals/schema.md from the statements of the migrations, so that it needs no running Postgres.
 import { migrations } from '../../libs/jobs/store-core/dist/database.js';
 import { formatText, joinBlocks } from './markdown.mjs';
-
-const introduction = `These are the tables and views of a database after all migrations. [The database](database.md) explains how to read them with
-\`psql\`, and how to change them. They are internal, and a release may change them.`;
 
 const unquote = (text) => text.replaceAll("''", "'");
 
@@ -86,16 +83,9 @@ const formatRelation = ({ name, comment, columns, rules }) => [
   rules.length > 0 && ['```sql', ...rules, '```'].join('\n'),
 ];
 
-/** Returns the page. */
+/** Returns the tables and the views. */
 export function formatSchema() {
   const relations = readRelations();
   const formatAll = (wanted) => relations.filter(({ kind }) => kind === wanted).map(formatRelation);
-  return joinBlocks(
-    '# The schema of the database',
-    introduction.replaceAll('\n', ' '),
-    '## Tables',
-    formatAll('table'),
-    '## Views',
-    formatAll('view'),
-  );
+  return joinBlocks('## Tables', formatAll('table'), '## Views', formatAll('view'));
 }

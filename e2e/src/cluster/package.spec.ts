@@ -84,6 +84,7 @@ describe('the installed package', () => {
   it('names its documentation, and rejects an old Node.js', async () => {
     const [, docs] = /These pages are in (.*)/.exec(await installed.run('das --help')) ?? [];
     expect(await installed.run(`cat '${docs}/reference/settings.md'`)).toContain('DAS_SLOTS');
+    expect(await installed.run(`cat '${docs}/reference/rest.md'`)).toContain('### GET /v1/jobs');
     const { code, stderr } = await installed.start('DAS_NODE_OPTIONS="-r ./old-node.cjs" das --help').ended;
     expect({ code, stderr }).toEqual({
       code: 1,

@@ -1,6 +1,7 @@
 // @tier release
 // @needs oldest-release
 // The real version 0.3.0 runs two jobs until its node is killed. This version then continues in the same home (ADR 19).
+import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { readState } from '@das/cluster-home';
@@ -112,7 +113,9 @@ describe('the schema of a new home', () => {
   it('has exactly the columns of its generated page', async () => {
     const query = `select table_name || '.' || column_name from information_schema.columns
       where table_schema = 'public' and table_name <> 'das_migrations'`;
-    const sections = readFileSync(join(repository, 'docs/internals/schema.md'), 'utf8').split('\n### `').slice(1);
+    const program = `import('./tools/reference/schema.mjs').then(({ formatSchema }) => console.log(formatSchema()))`;
+    const page = execFileSync(process.execPath, ['-e', program], { cwd: repository, encoding: 'utf8' });
+    const sections = page.split('\n### `').slice(1);
     const shown = sections.flatMap((text) =>
       [...text.matchAll(/^- `(\w+)`/gm)].map(([, column]) => `${text.split('`', 1)[0]}.${column}`),
     );
