@@ -18,7 +18,7 @@ const standard = { items: 1200, 'cpu-ms': 15, nodes: '1,2,3,4,5' };
 const given = readOptions({ rounds: 3, ...standard, bus: process.env.DAS_TEST_BUS ?? 'nats' });
 const { rounds, items, 'cpu-ms': cpuMs, nodes, bus } = given;
 const isStandard = Object.entries(standard).every(([name, value]) => given[name] === value);
-/** The original design requires this share of the ideal speed-up. */
+/** The benchmark requires this share of the ideal speed-up. */
 const efficiencyMin = 0.7;
 const counts = nodes.split(',').map(Number);
 const quota = 0.3;

@@ -10,7 +10,7 @@ needsCluster();
 
 type Definition = contracts.Announcement<object> | contracts.Operation<object, unknown>;
 
-const page = readFileSync(join(repository, 'docs/internals/original-design.md'), 'utf8');
+const page = readFileSync(join(repository, 'docs/internals/algorithms.md'), 'utf8');
 /** The rows of the table of messages. `condition` comes from a meaning such as "With the `state` `cancelled`". */
 const rows = [...page.matchAll(/^\| (\w+) +\| `(das\.\S+)` +\| `(\w+)` +\| (.*)/gm)].map(
   ([, name = '', subject = '', exported = '', meaning = '']) => ({
@@ -69,7 +69,7 @@ async function expectAllMessages(running: TestCluster, listener: BusListener): P
   expect(listMissing(listener)).toEqual([]);
 }
 
-describe('the thirteen messages of docs/internals/original-design.md', () => {
+describe('the main messages of docs/internals/algorithms.md', () => {
   it('have the subjects of their definitions', () => {
     expect(rows).toHaveLength(13);
     expect(rows.map(({ subject }) => subject)).toEqual(rows.map(({ definition }) => `${definition.subject}.{sender}`));

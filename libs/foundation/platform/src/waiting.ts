@@ -42,7 +42,7 @@ export async function unlessAborted<T>(
 /** Lets timers, signals and I/O run. Call it regularly in a long series of synchronous calls. */
 export const yieldTurn = (): Promise<void> => setImmediate();
 
-/** A pause grows to this share of the time so far. Fixed pauses of 50 ms took half of an emulated processor from the awaited start. */
+/** A pause grows to this share of the time so far. On a slow machine, frequent checks would take CPU time from the awaited process. */
 const pauseShare = 0.05;
 const pauseMsMax = 2_000;
 

@@ -2,8 +2,7 @@ import { setFlagsFromString } from 'node:v8';
 
 /**
  * V8 starts a full garbage collection when the old generation has grown by this share since the last one (percent). Unused buffers
- * stay in memory until then. While a node read 600 MB of gzip lines, its memory grew by 41 to
- * 47 MB with V8's default, and by 11 MB with 50 % (Node 20, 2026-12-24).
+ * stay in memory until then. With V8's default, a node that reads a large input would keep about four times as many of them.
  */
 const heapGrowthPercent = 50;
 
