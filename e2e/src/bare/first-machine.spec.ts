@@ -58,13 +58,15 @@ it('runs a first job without another step, and restores a backup of its job', as
   expect(output).toMatch(/^42$[^]*^43$/m);
 });
 
-it('runs the first command of the README on three nodes, and downloads the missing programs', async () => {
-  const [command, shown] = listBlocks(readPage('README.md')).map(({ code }) => code);
+it('runs the demo of the README on three nodes, and downloads the missing programs', async () => {
+  const [commands, shown] = listBlocks(readPage('README.md')).map(({ code }) => code);
+  const [command] = /^npm run \w+/m.exec(commands!)!;
   // The new folder hides the programs that the other tests have downloaded.
   const output = await run(`DAS_PROGRAMS_DIR=~/demo-programs ${command}`);
   expect(output).toContain('downloading Postgres 17, Python, bubblewrap and nats-server');
   expect(output).toMatch(/The best 10 of 2000 answers.*\n(?: {2}[01]\.\d{3} {2}\(Similarity "\w+" "\w+"\)\n){10}/);
-  // The times and the shares of the nodes differ in each run.
+  expect(output).toMatch(/^NODE +SLOTS +PARTS +ITEMS +PER ITEM\n(?:node-[123] .*\n){3}/m);
+  // The time differs in each run.
   expect(matchesShown(output, shown!.replaceAll(/ +[\d.]+(?= )/g, '…'))).toBe(true);
 });
 

@@ -1,5 +1,5 @@
 // @tier ci
-// The other examples of the README run in bare/first-machine.spec.ts, client/nest-guide.spec.ts and ssh/readme.spec.ts.
+// The first page of the manual, and the tutorial. ssh/readme.spec.ts runs the commands of that page that need further machines.
 import { needs } from '@das/testing/run';
 import { machineForTests } from './machine.js';
 import { followSteps, listSteps, readPage } from './page.js';
@@ -7,12 +7,12 @@ import { followSteps, listSteps, readPage } from './page.js';
 needs('python');
 
 describe('each page works alone in an empty folder (needs bubblewrap)', () => {
-  const text = readPage('README.md');
+  const text = readPage('docs/index.md');
   const openTerminal = machineForTests('das run echo ::: start');
 
-  it('the section "Python" of README.md', async () => {
+  it('the section "Python" of docs/index.md', async () => {
     const { folder, shell } = openTerminal();
-    await followSteps(listSteps(readPage('README.md', 'Python')), folder, shell);
+    await followSteps(listSteps(readPage('docs/index.md', 'Python')), folder, shell);
   });
 
   it('runs only the missing item again', async () => {

@@ -1,5 +1,5 @@
 // @tier release
-// The first program of the README: no cluster runs, so `Cluster()` starts one with the `das` on the PATH.
+// The first program of docs/index.md: no cluster runs, so `Cluster()` starts one with the `das` on the PATH.
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';

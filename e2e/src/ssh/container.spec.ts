@@ -14,7 +14,7 @@ needs('ffmpeg', 'python', 'docker');
 const site = new SshSite({ servers: ['lab1'] });
 const address = '10.63.0.2';
 
-it('converts the videos of the README as root in a Docker container with default settings', async () => {
+it('converts the videos of docs/index.md as root in a Docker container with default settings', async () => {
   const { laptop } = site;
   const folder = createTestFolder();
   const files = join(folder, 'files');

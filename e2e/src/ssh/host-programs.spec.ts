@@ -16,7 +16,7 @@ describe('a host without /dev/fuse', () => {
   });
 
   it(
-    'converts the videos of the README like a serial loop, also in a second run',
+    'converts the videos of docs/index.md like a serial loop, also in a second run',
     () => expectSerialVideos(site.laptop, 'lab1'),
     300_000,
   );

@@ -32,9 +32,9 @@ export function installPrograms(root: string, ...names: readonly string[]): void
   execFileSync('sh', ['-ec', script, root, ...names]);
 }
 
-/** Runs the README's line for videos twice on one host, with its own ffmpeg, and compares the result with a serial loop. */
+/** Runs the line for videos of docs/index.md twice on one host, with its own ffmpeg, and compares the result with a serial loop. */
 export async function expectSerialVideos(laptop: Machine, host: string): Promise<void> {
-  const [{ command }] = listSteps(readPage('README.md', 'Shell')) as [Step];
+  const [{ command }] = listSteps(readPage('docs/index.md', 'Shell')) as [Step];
   const line = command.replace('-S lab1', `--host-programs -S 0/:,1/${host}`);
   const expected = await laptop.run(`mkdir videos; cd videos
     for n in 1 2; do ffmpeg -v error -f lavfi -i testsrc=d=0.$n:s=64x64 -c:v mjpeg $n.mov; done

@@ -1,5 +1,5 @@
 // @tier release
-// The commands of the README that need files or further machines. pages/readme.spec.ts runs the others.
+// The commands of docs/index.md that need files or further machines. pages/readme.spec.ts runs the others.
 import type { Report } from '@das/contracts';
 import { needs } from '@das/testing/run';
 import { type Step, listSteps, readPage } from '../pages/page.js';
@@ -14,7 +14,7 @@ const digestFiles = (folder: string): Promise<string> =>
   site.laptop.run(`cd ${folder}; find . -type f -exec sha256sum {} + | sort`);
 
 describe('"Shell"', () => {
-  const text = readPage('README.md', 'Shell');
+  const text = readPage('docs/index.md', 'Shell');
   const [{ command }] = listSteps(text) as [Step];
   /** The command with the two hosts that the text mentions. */
   const withHosts = command.replace('-S lab1', /`(-S [^`]*)`/.exec(text)![1]!);

@@ -77,7 +77,7 @@ describe('a host without user namespaces', () => {
     await forbidNamespaces(host);
   });
 
-  it('converts the videos of the README', () => expectSerialVideos(site.laptop, 'lab1'), 300_000);
+  it('converts the videos of docs/index.md', () => expectSerialVideos(site.laptop, 'lab1'), 300_000);
 
   it.each(lines)('gives the output and the files of GNU parallel: %s', async (line) => {
     const stdout = await runGnuParallel(line);
