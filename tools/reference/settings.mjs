@@ -145,7 +145,7 @@ Most clusters need no setting from this page, because the [options of \`das up\`
   \`DAS_LOG_LEVEL=debug das join\`. To change it, run \`das down\` first.
 - A [**policy**](#policies) applies to the whole cluster. Set it while the cluster runs, as in \`das config set job-retention 30d\`.
 
-The environment variables \`DAS_…\` and \`OTEL_…\` are [saved for the next start](../guides/cluster/start.md#settings). An unknown name that begins
+The environment variables \`DAS_…\` and \`OTEL_…\` are [saved for the next start](../guides/cluster/servers.md#settings). An unknown name that begins
 with \`DAS_\` causes a warning, so you notice a typing error. \`das\` also sets variables for its own processes, which this page does not list.
 
 \`NODE_OPTIONS\` reaches your jobs, but not \`das\` and its nodes, because a preload that is meant for your code can break them. To give these

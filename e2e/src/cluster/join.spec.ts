@@ -59,8 +59,8 @@ it('das join adds a second machine, which then runs parts of jobs', async () => 
   const joined = machines.on(second, ['join', line[2]!, line[1]!, '--name', 'far', '--bind', machines.secondAddress]);
   await joined.printed(/ready/);
 
-  // The last command of the guide counts the items of each node.
-  const { files, command } = listSteps(readPage('docs/guides/cluster/machines.md')).at(-1)!;
+  // The last command of this section counts the items of each node.
+  const { files, command } = listSteps(readPage('docs/guides/cluster/servers.md', 'Join further machines')).at(-1)!;
   await writeFiles(machines.folder, files);
   const run = machines.on(first, [...command.split(' ').slice(1), '--output', 'out.txt']);
   expect(await run.ended).toBe(0);

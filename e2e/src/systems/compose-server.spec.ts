@@ -15,7 +15,7 @@ const owner = 4321;
 
 /** Returns the first code block of a section. */
 const readBlock = (section: string): string =>
-  listBlocks(readPage('docs/guides/cluster/compose-server.md', section))[0]!.code;
+  listBlocks(readPage('docs/guides/cluster/containers.md', section))[0]!.code;
 const findLastBackup = (): string => join(backups, readdirSync(backups).sort().at(-1)!);
 
 /** No registry is reachable, so containers that only wait take the places of Prometheus and Grafana. */

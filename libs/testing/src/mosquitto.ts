@@ -18,7 +18,7 @@ export interface Mosquitto extends Server {
 }
 
 /**
- * Starts mosquitto on a free port, with the settings that docs/guides/cluster/mqtt.md recommends. `settings` are further lines of its configuration. The
+ * Starts mosquitto on a free port, with the settings that docs/guides/cluster/networks.md#mqtt recommends. `settings` are further lines of its configuration. The
  * broker also stops if this process is killed. `enter` can put its command into a network namespace.
  * @throws Error if mosquitto is missing or exits.
  */

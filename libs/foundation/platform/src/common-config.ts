@@ -58,7 +58,9 @@ export const commonConfig = z.object({
   DAS_NATS_TOKEN_FILE: textSetting('File that contains DAS_NATS_TOKEN.').meta({ isPath: true }),
   DAS_MQTT_URL: mqttUrl
     .optional()
-    .describe('URL of an MQTT 5 broker, which then replaces NATS (docs/guides/cluster/mqtt.md). mqtts:// requires TLS.')
+    .describe(
+      'URL of an MQTT 5 broker, which then replaces NATS (docs/guides/cluster/networks.md#mqtt). mqtts:// requires TLS.',
+    )
     .meta({ topic: 'broker' }),
   DAS_MQTT_USER: z.string().max(1000).default('das').describe('User for the MQTT broker.').meta({ topic: 'broker' }),
   DAS_MQTT_PASSWORD: textSetting(

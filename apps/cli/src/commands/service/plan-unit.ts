@@ -52,6 +52,6 @@ function warnOfLostVariables({ io, warn }: Context, command: keyof Homes, { sett
   const passed = settings['DAS_SCRIPT_ENV'];
   if (passed !== undefined)
     warn(
-      `the values of --env ${passed} are not saved; docs/guides/cluster/run-as-a-service.md shows how to give them to the service`,
+      `the values of --env ${passed} are not saved; docs/guides/cluster/servers.md#start-after-a-reboot shows how to give them to the service`,
     );
 }

@@ -73,7 +73,7 @@ function explain({ kind, message }: MqttConnectError, config: MqttConfig): Start
       ],
       unsuitable: [
         `${broker} is not suitable (${message})`,
-        'change its configuration, or use a broker for MQTT 5 such as mosquitto 2; see docs/guides/cluster/mqtt.md',
+        'change its configuration, or use a broker for MQTT 5 such as mosquitto 2; see docs/guides/cluster/networks.md#mqtt',
       ],
     } as const
   )[kind];
