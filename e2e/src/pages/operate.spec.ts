@@ -15,7 +15,7 @@ afterAll(() => network.close());
 const readServers = (...sections: string[]): string =>
   sections.map((section) => readPage('docs/guides/cluster/servers.md', section)).join('');
 
-/** What an operator does after the first start. The guides describe these steps on several pages. */
+/** The steps of an operator after the first start. The guides describe them on several pages. */
 const teamSteps = `\`\`\`console
 $ curl -s http://$ADDR:9464/metrics | grep ^das_executor_slots
 das_executor_slots{node="node-1"} …
