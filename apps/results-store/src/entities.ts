@@ -14,6 +14,7 @@ import { BlobEntity } from './objects/blob.entity.js';
 import { GoneObjectEntity, JobObjectEntity, ObjectEntity } from './objects/object.entity.js';
 import { CommitCounterEntity, OutputEntity, StagedOutputEntity } from './outputs/output.entity.js';
 import { OpenPartEntity, PartEntity } from './parts/part.entity.js';
+import { RepeatEntity } from './parts/repeat.entity.js';
 import { PolicyEntity } from './policies/policy.entity.js';
 import { DeletedJobEntity } from './retention/deleted-job.entity.js';
 import { RenewalEntity, TermEntity } from './terms/term.entity.js';
@@ -26,6 +27,7 @@ export const jobTables = [
   JobNodeEntity,
   OpenPartEntity,
   PartEntity,
+  RepeatEntity,
   BlockEntity,
   JobObjectEntity,
 ];

@@ -24,7 +24,7 @@ afterAll(async () => {
 });
 
 /** Resets the database. Creating a new database would take ten times as long. */
-const empty = `truncate jobs, job_counts, deleted_jobs, blocks, open_parts, parts, outputs, staged_outputs, blobs, objects, gone_objects,
+const empty = `truncate jobs, repeats, job_counts, deleted_jobs, blocks, open_parts, parts, outputs, staged_outputs, blobs, objects, gone_objects,
   nodes, tokens, job_objects, job_nodes, events, user_locks, submission_keys, sessions;
   update fence_floor set fence = 0;
   update leadership_term set term = 0, leader = null`;

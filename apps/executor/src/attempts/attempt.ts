@@ -1,6 +1,6 @@
-import { type Assignment, type JobSpec, listRangeItems } from '@das/contracts';
+import { type Assignment, type JobSpec, getMode, listRangeItems } from '@das/contracts';
 import { type AttemptView, type Environment, type Slot } from '@das/environments';
-import { type Commit, toInDoubtOutcome } from '@das/executor-core';
+import { type Commit, checkRetry, toInDoubtOutcome } from '@das/executor-core';
 import { withSpan } from '@das/platform';
 import { throwIfStopped, waitUnlessStopped } from '@das/store-client';
 import { CommandRun } from '../commands/command-run.js';
@@ -45,9 +45,11 @@ export class Attempt {
         assignment,
         spec.options.limits?.stepOutputBytes,
       );
-    const task = { spec, assignment, signal, input, command: this.#command };
-    const run = (this.#workerRun = new WorkerRun(services, task));
     this.environment = services.environments.create(this.#createView(assignment));
+    const mayHaveEffects = (): boolean =>
+      this.environment.mayHaveEffects() || this.#recall?.current.context.locks.isUsed;
+    const task = { spec, assignment, signal, input, command: this.#command, mayHaveEffects };
+    const run = (this.#workerRun = new WorkerRun(services, task));
     const results = services.results.create(task, run, this.environment);
     this.#recall = new PartRecall(results, clock, signal);
     this.aborter = new ItemAborter(clock, run.stopper, () => this.working);
@@ -123,6 +125,11 @@ export class Attempt {
     const doubts = [...(spec.inDoubt ?? []), ...(earlier?.inDoubt ?? [])];
     const inDoubt = [...listRangeItems(doubts, assignment.to, assignment.from)];
     if (inDoubt.length > 0) return toFailedCommit(context, toInDoubtOutcome(assignment, inDoubt));
+    // Only a sandbox gives a try beyond the retries, and only to one item. A remote node knows nothing about the earlier run.
+    const canHaveEffects =
+      getMode(spec) !== 'sandbox' || assignment.to - assignment.from > 1 || context.mayHaveEffects();
+    const refused = checkRetry(assignment, { retries: spec.options.retries, mayHaveEffects: canHaveEffects });
+    if (refused !== undefined) return toFailedCommit(context, refused);
     const aborted = services.aborts.list(assignment);
     return aborted.length > 0 ? toAbortedCommit(context, aborted) : undefined;
   }
@@ -162,6 +169,12 @@ export class Attempt {
    */
   preventStart(): { readonly unstarted?: boolean } {
     return this.#command === undefined ? {} : { unstarted: this.#command.preventStart() };
+  }
+
+  /** Must be called before the attempt is returned to the leader. Like {@link preventStart}, and says whether a second run is a repeat. */
+  describeReturn(): { readonly unstarted?: boolean; readonly mayHaveEffects?: boolean } {
+    const mayHaveEffects = this.#workerRun.hasBegun && this.#results.context.mayHaveEffects();
+    return { ...this.preventStart(), ...(mayHaveEffects && { mayHaveEffects }) };
   }
 
   /** Returns the progress of the attempt, for heartbeats. */

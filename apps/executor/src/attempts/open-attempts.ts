@@ -138,7 +138,9 @@ export class OpenAttempts {
   end(key: AttemptKey, assignment: Assignment, kind: 'committed' | 'returned', report: AttemptReport): void {
     const attempt = this.#remove(key);
     void (kind === 'returned' ? attempt?.stop() : attempt?.close(report.outcome === 'committed'));
-    const details = report.outcome === 'abandoned' ? attempt?.preventStart() : attempt?.environment.remote?.describe();
+    // Only the outbox ends an attempt that is no longer known here, so its items have run.
+    const describeReturn = () => attempt?.describeReturn() ?? { mayHaveEffects: true };
+    const details = report.outcome === 'abandoned' ? describeReturn() : attempt?.environment.remote?.describe();
     this.#reporter.tell(key, assignment, { ...report, ...details });
     this.machine.handle({ kind, key });
   }
@@ -238,7 +240,7 @@ export class OpenAttempts {
     this.machine.handle({ kind: 'returned', key });
     this.#attempts.delete(key);
     this.outbox.drop(key);
-    const prevented = attempt?.preventStart();
+    const prevented = attempt?.describeReturn();
     await attempt?.stop();
     this.#reporter.tell(key, assignment, { outcome: 'abandoned', reason, ...prevented });
   }

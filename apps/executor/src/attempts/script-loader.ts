@@ -55,7 +55,7 @@ export class ScriptLoader {
       throwIfStopped(signal);
       if (!(error instanceof WorkerExitedError)) throw error;
       const timeout = stopper.reason === 'importing' ? createImportTimeoutFailure(stopper.importMs) : undefined;
-      const abort = stopper.reason === 'aborted' ? createAbortFailure(stopper.item ?? 0) : undefined;
+      const abort = stopper.reason === 'aborted' ? createAbortFailure(context.assignment.from) : undefined;
       const { memory } = await stopper.readLimitHits();
       const limit = { memory, ended: worker.exceeded?.limit };
       return createCommit(context, toImportOutcome(context, error.exit, timeout ?? abort, limit));

@@ -46,6 +46,8 @@ export class WorkerRun {
   log: WorkerLog | undefined;
   /** Another job has used the worker, and can have left something in it. */
   hasReusedWorker = false;
+  /** The worker has got the items or the step. */
+  hasBegun = false;
   #hasExceededLimit = false;
 
   constructor(
@@ -123,7 +125,7 @@ export class WorkerRun {
       const commit = await use();
       await drainEventLoop();
       if (this.early.isRequested) await this.early.end(worker);
-      else this.#release(worker);
+      else await this.#release(worker);
       await command?.end();
       return commit;
     } catch (error) {
@@ -138,9 +140,14 @@ export class WorkerRun {
     }
   }
 
-  #release(worker: PooledWorker): void {
+  async #release(worker: PooledWorker): Promise<void> {
     const { spec, command } = this.task;
-    if (!worker.loaded || command !== undefined) return worker.kill();
+    if (command !== undefined) return worker.kill();
+    if (!worker.loaded) {
+      // An item that was given up can still run, and its retry must not start next to it.
+      worker.kill();
+      return void (await worker.gone);
+    }
     if (spec.workerKey === undefined) return this.services.workers.pools.release(worker);
     // From now on, the worker can belong to another job, which nothing of this attempt may stop.
     this.stopper.setWorker(undefined);
@@ -172,19 +179,29 @@ export class WorkerRun {
     recall.current.beganMs = clock.monotonic();
     const attributes = { pid: worker.process.pid, 'das.part': assignment.part };
     const runItems = () => this.#runItems(worker, recall, onDivided);
-    const end = await withSpan(`worker.${assignment.kind}`, { attributes }, runItems);
-    return { commit: await this.#toCommit(worker, recall.current, end), end };
+    // A `split` returns no files, and waits for the end of its folder if it is stopped.
+    const release =
+      context.spec.options.outputFiles === true && assignment.kind !== 'split' ? worker.keepFolder() : undefined;
+    try {
+      const end = await withSpan(`worker.${assignment.kind}`, { attributes }, runItems);
+      return { commit: await this.#toCommit(worker, recall.current, end), end };
+    } finally {
+      release?.();
+    }
   }
 
   /** Gives the items to the worker, and watches the time limits while it sends their results to the sink. */
   async #runItems(worker: PooledWorker, recall: PartRecall, onDivided: DivisionListener): Promise<RunResult> {
-    const { input, signal } = this.task;
-    const work = await input.openWork(worker, this.setup.hooks, (phase) => recall.current.enter(phase));
+    const { input, signal, assignment, mayHaveEffects } = this.task;
+    // A remote item can begin to use the network at any time.
+    const isCareful = assignment.remoteUse !== undefined || mayHaveEffects();
+    const work = await input.openWork(worker, this.setup.hooks, isCareful, (phase) => recall.current.enter(phase));
     const cancel = this.stopper.watchRun(worker, work);
     recall.current.enter('run');
     try {
       throwIfStopped(signal);
       if (work.kind === 'map') this.early.open(worker.runtime, work.overlap !== undefined);
+      this.hasBegun = true;
       const running = recall.watch(worker, onDivided, (sink) => worker.runtime.run(work, sink));
       const end = await (work.kind === 'split' ? this.stopper.guardSplit(worker, running) : running);
       throwIfStopped(signal);
@@ -201,14 +218,15 @@ export class WorkerRun {
     const { stopper, early } = this;
     const busyMs = this.services.clock.monotonic() - results.beganMs;
     // Read the position first, because `readLimitHits` waits until the worker's processes have ended. By then, the position may be lost.
-    const { startedUpTo, ...position } = worker.runtime.readPosition();
-    const item = stopper.item ?? position.item;
+    const suspect = stopper.findSuspect(worker.runtime.readPosition());
+    const begunUpTo = worker.runtime.readBegunEnd();
+    if (results.context.assignment.kind === 'map') this.hasBegun = begunUpTo > results.context.assignment.from;
     if (end.kind === 'fatal' || ('isSpent' in end && end.isSpent === true)) worker.loaded = false;
     const diedInShutdown = end.kind === 'gone' && (await this.#isShutdown(end.exit));
     const memory = end.kind === 'gone' && (await stopper.readLimitHits()).memory;
     const isCut = this.task.input.files?.isCut === true;
     const stop = { reason: stopper.reason, finishesEarly: early.isRequested, diedInShutdown, isCut };
-    const commit = await toRunCommit(results, end, { busyMs, item, startedUpTo, memory, ...stop });
+    const commit = await toRunCommit(results, end, { busyMs, suspect, begunUpTo, memory, ...stop });
     return results.addFiles(commit, worker, end.kind === 'ended' ? end.left : undefined);
   }
 

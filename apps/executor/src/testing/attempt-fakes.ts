@@ -36,6 +36,8 @@ export function createPrintingWorker(): PooledWorker {
       waitsForUs: false,
       readPosition: () => ({ item: 0, counter: 0 }),
       requestStop: quiet,
+      readBegunEnd: () => 1,
+      haltPart: quiet,
       cutRun: quiet,
       inspect: async () => ({}),
       load: async () => undefined,
@@ -79,7 +81,7 @@ export function createServices(clock: FakeClock, worker: PooledWorker, fakes: Fa
   const {
     pools = { gpus: 0, acquire: async () => worker, release: quiet },
     logs = new JobLogsService(new MemoryEventLog(), clock, quietLog),
-    environments = { create: () => ({ open: async () => emptySetup }) },
+    environments = { create: () => ({ open: async () => emptySetup, mayHaveEffects: () => false }) },
   } = fakes;
   const createId = () => 'run-1';
   const unused = undefined as never;

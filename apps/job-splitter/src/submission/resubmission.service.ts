@@ -34,8 +34,6 @@ export class StoredSubmissionsService {
       reuse: undefined,
       resume: undefined,
       envFrom: options.env && spec.job,
-      // A number would make a resubmission repeat errors too.
-      retries: spec.retriesOnlyCrashes === true ? undefined : options.retries,
       buckets: functions.reduce ? options.buckets : undefined,
       code: await this.#readCode(spec),
       command,

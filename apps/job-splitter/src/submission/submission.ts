@@ -190,7 +190,6 @@ export interface JobPlan {
   readonly functions: Functions;
   readonly input: InputKind;
   readonly options: StoredOptions;
-  readonly retriesOnlyCrashes?: true;
 }
 
 /**
@@ -215,20 +214,15 @@ export function planJob(
   const functions = earlier === undefined ? selected : { ...selected, split: false };
   const input = earlier === undefined ? toInputKind(submission, functions) : toStoredInput(earlier.input);
   checkOptions(submission, { language: code.language, functions, input });
+  // A failed command has possibly changed the files of its submitter, and a shell would not repeat it either.
+  const isLikeShell = workspace !== undefined && hasTrait(code.language, 'runsCommand');
   const defaults = {
     ...jobDefaults,
     ...(functions.reduce && { buckets }),
-    ...(command?.once === true && { retries: 0 }),
+    ...((isLikeShell || command?.once === true) && { retries: 0 }),
     ...(getOpenInput({ input }) && { tolerate: '100%' }),
   };
-  // A failed command has possibly changed the files of its submitter, and a shell would not repeat it either.
-  const isLikeShell = workspace !== undefined && hasTrait(code.language, 'runsCommand') && given.retries === undefined;
-  return {
-    functions,
-    input,
-    options: completeOptions(given, defaults),
-    ...(isLikeShell && { retriesOnlyCrashes: true }),
-  };
+  return { functions, input, options: completeOptions(given, defaults) };
 }
 
 function completeOptions(given: JobOptions, defaults: StoredOptions): StoredOptions {

@@ -34,7 +34,7 @@ const keyColumns = sql`p.job_no, p.generation, p.kind, p.from_item, p.to_item, p
 
 /** The columns of {@link OpenPartEntity}, for a statement that calls the table `p`. */
 export const openPartColumns = sql`${keyColumns}, p.attempts, p.staged, p.avoid, p.not_before, p.returns, p.needs_memory,
-  p.had_speculative_attempt, p.pin, p.last_remote_use`;
+  p.had_speculative_attempt, p.repeat, p.pin, p.last_remote_use`;
 /** The columns of {@link PartEntity}, for a statement that calls the table `p`. */
 export const endedPartColumns = sql`${keyColumns}, p.attempts, p.state, p.busy_ms, p.fatal, p.failure,
   p.slot, p.queued_ms, p.start_ms, p.fetch_ms, p.assigned_at, p.ran_ms`;
@@ -76,6 +76,7 @@ export function fromOpenPartRow(row: OpenPartEntity): StoredPart {
     returns: row.returns,
     needsMemory: row.needs_memory,
     hadSpeculativeAttempt: row.had_speculative_attempt,
+    repeat: row.repeat || undefined,
     pin: row.pin === '' ? undefined : (JSON.parse(row.pin) as Pin),
     remoteUse: row.last_remote_use || undefined,
     ...(row.avoid !== '' && { avoid: row.avoid as NodeId }),
@@ -169,6 +170,7 @@ export const toOpenPartJson = (job: JobKey, part: StoredPart) => ({
   returns: part.returns ?? 0,
   needs_memory: part.needsMemory ?? false,
   had_speculative_attempt: part.hadSpeculativeAttempt ?? false,
+  repeat: part.repeat ?? '',
   pin: JSON.stringify(part.pin) ?? '',
   last_remote_use: part.remoteUse ?? '',
 });
@@ -207,11 +209,11 @@ function toAttemptsJson(attempts: readonly StoredAttempt[]) {
 
 type OpenRows = readonly ReturnType<typeof toOpenPartJson>[];
 const openRecord = `${keyRecord}, attempts text, avoid text, not_before bigint, returns int, needs_memory boolean,
-  had_speculative_attempt boolean, pin text, last_remote_use text`;
+  had_speculative_attempt boolean, repeat text, pin text, last_remote_use text`;
 const endedRecord = `${keyRecord}, attempts text, state smallint, busy_ms real, fatal boolean, failure text,
   slot smallint, queued_ms smallint, start_ms smallint, fetch_ms smallint, assigned_at bigint, ran_ms int`;
 const openInsertColumns = sql`job_no, generation, kind, from_item, to_item, tries, attempts, avoid, not_before, returns, needs_memory,
-  had_speculative_attempt, pin, last_remote_use`;
+  had_speculative_attempt, repeat, pin, last_remote_use`;
 const endedInsertColumns = sql`job_no, generation, kind, from_item, to_item, tries, attempts, state, busy_ms, fatal, failure,
   slot, queued_ms, start_ms, fetch_ms, assigned_at, ran_ms`;
 
@@ -222,7 +224,7 @@ export const createOpenInsert = (rows: OpenRows): Sql => sql`
   select ${openInsertColumns} from ${toTable(rows, openRecord)} on conflict do nothing`;
 
 export const createOpenUpdate = (rows: OpenRows): Sql =>
-  sql`update open_parts p set attempts = x.attempts, returns = x.returns, had_speculative_attempt = x.had_speculative_attempt, pin = x.pin, last_remote_use = x.last_remote_use
+  sql`update open_parts p set attempts = x.attempts, returns = x.returns, had_speculative_attempt = x.had_speculative_attempt, repeat = x.repeat, pin = x.pin, last_remote_use = x.last_remote_use
     from ${toTable(rows, openRecord)} where ${keyMatch}`;
 
 export const createOpenDelete = (keys: readonly PartKey[]): Sql =>

@@ -1,3 +1,4 @@
+import type { RepeatCause } from '@das/contracts';
 import { Column, Entity, PrimaryColumn } from 'typeorm';
 import { GenerationEntity } from '../database/generation.entity.js';
 
@@ -21,6 +22,7 @@ export class OpenPartEntity extends PartKeyEntity {
   @Column('int') returns!: number;
   @Column('boolean') needs_memory!: boolean;
   @Column('boolean') had_speculative_attempt!: boolean;
+  @Column('text') repeat!: '' | RepeatCause;
   /** JSON; empty without a pin. */
   @Column('text') pin!: string;
   /** The field `remoteUse` of the last assignment, or empty. */

@@ -39,6 +39,7 @@ export class PlansRepository {
       });
       const writing = decided.flatMap(({ job, decision }) => (job ? [{ job, decision }] : []));
       writeActs(writeAtCommit, writing);
+      writeRepeats(writeAtCommit, writing);
       const fits = (request.fits ?? []).flatMap(({ job, ...fit }) => {
         const no = jobs.get(job)?.no;
         return no === undefined ? [] : [{ no, ...fit }];
@@ -102,7 +103,25 @@ async function lockNamedParts(
 const mapCode = encodePartKind('map');
 const formatKey = (key: PartKey): string => `${key.job_no} ${key.kind} ${key.from_item} ${key.to_item} ${key.tries}`;
 
-/** Writes all accepted changes in one statement. */
+function writeRepeats(
+  writeAtCommit: WriteAtCommit,
+  writing: readonly { job: FactsRow; decision: SaveDecision }[],
+): void {
+  const rows = writing.flatMap(({ job, decision }) =>
+    decision.repeats.map(({ kind, from, to, cause }) => ({
+      job_no: job.no,
+      kind: encodePartKind(kind),
+      from_item: from,
+      to_item: to,
+      cause,
+    })),
+  );
+  if (rows.length === 0) return;
+  writeAtCommit(sql`insert into repeats (job_no, kind, from_item, to_item, cause) select job_no, kind, from_item, to_item, cause
+    from ${toTable(rows, 'job_no int, kind smallint, from_item bigint, to_item bigint, cause text')} on conflict do nothing`);
+}
+
+/** Writes all accepted changes to parts and jobs in one statement. */
 function writeActs(writeAtCommit: WriteAtCommit, writing: readonly { job: FactsRow; decision: SaveDecision }[]): void {
   const collectRows = (pick: (decision: SaveDecision) => readonly StoredPart[]) =>
     writing.flatMap(({ job, decision }) => pick(decision).map((part) => toOpenPartJson(job, part)));

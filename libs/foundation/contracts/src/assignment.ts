@@ -26,6 +26,7 @@ const assigned = attemptRefSchema.extend({
   from: z.int(),
   to: z.int(),
   tries: z.int(),
+  isRepeat: z.boolean().optional().describe('the items may have run before, and may have had effects'),
   /** Number of items of the job. Omitted until the number is final. The script's `gather` gets it as `len(results)`. */
   items: count('number of items').optional(),
   ...occupied,

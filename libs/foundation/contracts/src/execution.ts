@@ -157,6 +157,7 @@ const abandonedAttemptSchema = z.object({
   ...ofAttempt,
   outcome: z.literal('abandoned'),
   reason: z.string().max(1000).optional(),
+  mayHaveEffects: z.boolean().optional().describe('items have begun, and their next run counts as a repeat'),
   isTakenBack: z.boolean().optional().describe('the node has agreed to a take-back, and no item runs'),
   unstarted: z
     .boolean()

@@ -126,8 +126,8 @@ export const jobOptionsSchema = z.strictObject({
     flag: '--set retries',
     unit: 'count',
     group: 'failures',
-    help: 'number of retries of a failed item',
-    fallback: `${jobDefaults.retries}; outside a sandbox, a command is retried only after a crash`,
+    help: 'number of retries of an item after an error, a crash or a timeout',
+    fallback: `${jobDefaults.retries}; none for a command outside a sandbox`,
     needs: 'repeatable',
   }),
   retryDelayMs: defineOption(z.int().min(0).max(limits.retryDelayMsMax), {

@@ -6,6 +6,7 @@ import { remoteUseSchema, pinSchema } from './values/remote/stored-fit.js';
 import { count, digestSchema, jobIdSchema, nodeIdSchema, partIdSchema } from './values/ids.js';
 import { languageSchema } from './values/language.js';
 import { limits } from './values/limits.js';
+import { repeatCauseSchema } from './values/repeats.js';
 import { rangesSchema } from './values/ranges.js';
 import { weakSandboxesSchema } from './values/sandbox.js';
 import { workspaceSchema } from './access/workspace.js';
@@ -167,10 +168,10 @@ export const jobSpecSchema = z.object({
     .describe('JSON text of `params`, if it contains numbers that JavaScript cannot represent exactly'),
   options: storedOptionsSchema,
   workspace: workspaceSchema.optional(),
-  retriesOnlyCrashes: z
+  isRestored: z
     .boolean()
     .optional()
-    .describe('set for a workspace job with a command, if its submission has no `retries`'),
+    .describe('the job comes from a backup, so each of its open items may have run already'),
   mayExceedSlots: z.boolean().optional().describe('`concurrency` can give a node more workers than it has slots'),
   paused: z.boolean().optional().describe('no further part starts; this is no option, so that no retry inherits it'),
   cancelling: z
@@ -274,6 +275,7 @@ export const openPartSchema = z.object({
     .boolean()
     .optional()
     .describe('the part has had a speculative attempt, so it gets no further one'),
+  repeat: repeatCauseSchema.optional().describe('set if the items may have run before, and may have had effects'),
   pin: pinSchema.optional(),
   remoteUse: remoteUseSchema.optional().describe('set if the last attempt was assigned to a remote node'),
   lostOn: nodeIdSchema

@@ -34,8 +34,7 @@ export {
   countDoneItems,
   divideRest,
   findKeptAttempt,
-  retryOnlyCrash,
-  toCrashOutcome,
+  excludeItems,
   toFailedOnlyOutcome,
   toInDoubtOutcome,
   toUnstartedOutcome,
@@ -43,7 +42,6 @@ export {
   toRecallOutcome,
   startedItemsMax,
   toSharedCrashOutcome,
-  toStoppedOutcome,
 } from './core/outcome.js';
 export {
   type FilledRow,
@@ -73,3 +71,12 @@ export { type AttemptPhase, PhaseTimer } from './core/phase-timer.js';
 export { type FoundFile, type SpoolFile, toSpoolName } from './spool-file.js';
 export { FolderSpool } from './folder-spool.js';
 export { decideRetirement } from './core/retirement.js';
+export {
+  type EndedRun,
+  type Interruption,
+  checkRetry,
+  createBystanderFailure,
+  isInterrupted,
+  toCrashOutcome,
+  toStoppedOutcome,
+} from './core/interruption.js';

@@ -6,7 +6,8 @@ two workers of the machine have the same user ID.
 stdin, lines of JSON: {"claim": id} | {"watch": pid, "uid": n, "folder": path, "mark": text, "limits":
 {"memoryBytes": n, "processes": n, "total": {"memoryBytes": n}}} |
 {"limit": pid, "limits": …, "perProcess": {"NOFILE": [soft, hard]}, "scheduling": {"nice": n}} |
-{"limitHits": pid} | {"measure": [idle pids]} | {"spare": pid} | {"end": pid} | {"release": uid}
+{"limitHits": pid} | {"measure": [idle pids]} | {"spare": pid} | {"end": pid, "keepsFolder": bool} |
+{"release": uid}
 stdout, lines of JSON. First, and after each change: {"cgroupLimits": the limited ones of "memory" and "processes",
 "reason": [why the others are not limited]}. Replies: {"claimed": id, "uid": n or null} | {"limited": pid} |
 {"limitHits": pid, "memory": n, "processes": n} | {"measured": [[pid, bytes]], "isLimitRaised": bool} |
@@ -129,7 +130,7 @@ class Reaper:
         elif 'end' in request:
             # Reads the counters of exceeded limits first, because they are deleted with the worker.
             limit_hits = self._count_limit_hits(request['end'])
-            self.end(request['end'])
+            (self._stop if request.get('keepsFolder') else self.end)(request['end'])
             send({'ended': request['end'], **limit_hits})
 
     def _watch(self, pid: int, worker: JsonObject) -> None:
@@ -169,10 +170,12 @@ class Reaper:
         hits = self._cgroups.limit_hits(pid)
         return {**hits, 'memory': hits['memory'] + self._memory.kills[pid]}
 
-    def end(self, pid: int) -> None:
-        worker = self._watched.pop(pid, None)
-        if worker is None:
+    def _stop(self, pid: int) -> None:
+        worker = self._watched.get(pid)
+        # After the first stop, another process can get the ID.
+        if worker is None or worker.get('isStopped'):
             return
+        worker['isStopped'] = True
         kill_group(pid)
         if worker['uid'] is not None and self._user_ids.adopt(worker['uid']):
             kill_user(worker['uid'])
@@ -182,6 +185,12 @@ class Reaper:
             kill_descendants(pid, worker['mark'])
         self._cgroups.remove(pid)
         self._memory.remove(pid)
+
+    def end(self, pid: int) -> None:
+        self._stop(pid)
+        worker = self._watched.pop(pid, None)
+        if worker is None:
+            return
         remove_folder(worker['folder'])
         if worker['uid'] is not None:
             self._user_ids.release(worker['uid'])

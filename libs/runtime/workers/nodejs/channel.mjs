@@ -98,6 +98,18 @@ export const u32 = (number) => {
   return bytes;
 };
 
+function createHead(kind, chunks) {
+  const head = Buffer.allocUnsafe(headBytes);
+  head.writeUInt32LE(
+    chunks.reduce((sum, chunk) => sum + chunk.length, 0),
+    0,
+  );
+  head.writeUInt8(kind.charCodeAt(0), 4);
+  return head;
+}
+
+export const createFrame = (kind, ...chunks) => Buffer.concat([createHead(kind, chunks), ...chunks]);
+
 /**
  * The connection to the executor. Reads through the event loop, so that the script's asynchronous work continues. Reads from the socket
  * only while a caller waits for a frame.
@@ -238,14 +250,13 @@ export class Channel {
   }
 
   send(kind, ...chunks) {
-    const head = Buffer.allocUnsafe(headBytes);
-    head.writeUInt32LE(
-      chunks.reduce((sum, chunk) => sum + chunk.length, 0),
-      0,
-    );
-    head.writeUInt8(kind.charCodeAt(0), 4);
+    this.sendFrames([createHead(kind, chunks), ...chunks]);
+  }
+
+  /** Sends bytes that consist of whole frames. Empties the array. */
+  sendFrames(chunks) {
     try {
-      writeAll(fd, [head, ...chunks]);
+      writeAll(fd, chunks);
     } catch {
       throw new Closed();
     }

@@ -29,6 +29,8 @@ declare module 'das' {
   export const part: string | null;
   export const attempt: number | null;
   export const traceparent: string | null;
+  /** True if the item may have run before, and may have had its effects. */
+  export const isRepeat: boolean;
   /** Aborts when the attempt is cancelled. */
   export const signal: AbortSignal;
 

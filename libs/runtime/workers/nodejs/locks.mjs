@@ -25,8 +25,10 @@ export class Locks {
   isShared = false;
   held = new Map();
 
-  constructor(channel) {
+  /** `onRequest` is called before each request for a lock. */
+  constructor(channel, onRequest) {
     this.channel = channel;
+    this.onRequest = onRequest;
   }
 
   begin(isShared) {
@@ -74,6 +76,7 @@ export class Locks {
     if (this.held.has(name)) throw new LockError(`this worker already holds the lock ${name}`);
     if (this.held.size >= heldMax) throw new LockError(`a worker can hold at most ${heldMax} locks at a time`);
     signal?.throwIfAborted();
+    this.onRequest();
     const lock = new Lock(this, name, question.ttlMs);
     // The lock is registered before the reply arrives, so that the part cannot request the same lock twice.
     this.held.set(name, lock);

@@ -99,6 +99,7 @@ class NodeWorker {
   }
 
   async #run(head) {
+    this.state.records.size = 0;
     this.state.at(head.from);
     if (head.job !== this.#script.das.job) this.#forgetLeftFiles();
     this.#script.begin(head);
@@ -141,6 +142,7 @@ class NodeWorker {
       if (!(thrown instanceof Full)) throw thrown;
     } finally {
       stopFlushing?.();
+      this.state.beginEffects = () => {};
     }
     return {};
   }
@@ -171,7 +173,7 @@ export async function start(_head, linking) {
   const state = new State();
   process.on('SIGTERM', () => state.cancel());
   const channel = new Channel();
-  state.locks = new Locks(channel);
+  state.locks = new Locks(channel, () => state.beginEffects());
   state.ending = new Ending(channel);
   channel.sendJson(messages.ready, { pid: process.pid, node: process.versions.node });
   try {

@@ -3,9 +3,10 @@
  * end of the time slice, the rest of the part is returned to the leader.
  */
 import { Closed, messages, u32 } from './channel.mjs';
-import { NotJson, decodeLines, encode, linesOf, quoteLongIntegers, resultBytesMax } from './encode.mjs';
-import { describe, itemChars, scrub, short } from './failures.mjs';
-import { Pairs, PairsError } from './pairs.mjs';
+import { decodeLines, encode, linesOf, quoteLongIntegers } from './encode.mjs';
+import { describe, scrub } from './failures.mjs';
+import { createFailureFrame, createPairsFrame, createResultFrame, textOf } from './outcomes.mjs';
+import { Pairs, PairsError, joinBuckets } from './pairs.mjs';
 import { mustSettle } from './script.mjs';
 
 const failuresMax = 20;
@@ -23,14 +24,14 @@ const longChars = 256 * 1024;
  * Maximum time for which the worker processes items without returning to the event loop (ms). The event loop runs the script's timers and
  * signal handlers.
  */
-const loopMs = 10;
+export const loopMs = 10;
 
 /** Too many items failed or the time slice has ended, so the rest of the part is returned to the leader. */
 export class Full extends Error {}
 
 /**
  * Returns the time at which the time slice of the part ends, on the clock of `performance.now`. The progress counter shows the executor that
- * the slice has begun. The executor relies on the rule that no item starts after the slice.
+ * the slice has begun.
  */
 export function beginSlice({ from, runMs }, state) {
   if (runMs === undefined) return Number.POSITIVE_INFINITY;
@@ -40,39 +41,13 @@ export function beginSlice({ from, runMs }, state) {
   return end;
 }
 
-const nextIteration = () => new Promise((resolve) => setImmediate(resolve));
-
-/** Sends the outcomes of the items in order. */
-export class Outcomes {
-  failuresMax = failuresMax;
-  #failed = 0;
-
-  constructor(channel, sources, from) {
-    this.channel = channel;
-    this.sources = sources;
-    this.sent = from;
-  }
-
-  results(items, body) {
-    this.channel.send(messages.results, u32(items), body);
-    this.sent += items;
-  }
-
-  /** Reports that the next item failed. @throws Full after too many failures. */
-  failure(failure, text) {
-    const more = text === undefined ? {} : { itemText: scrub(short(text, itemChars)) };
-    this.channel.sendJson(messages.itemFailed, { ...failure, item: this.sent, ...more });
-    this.sent += 1;
-    this.#failed += 1;
-    if (this.#failed >= this.failuresMax) throw new Full();
-  }
-}
+export const nextIteration = () => new Promise((resolve) => setImmediate(resolve));
 
 /** Runs `map` for the items of one part. */
 export class Mapper {
   #lines = [];
   #size = 0;
-  #isReplaying = false;
+  #failed = 0;
   #flushedAt = performance.now();
   #iteratedAt = performance.now();
 
@@ -81,16 +56,21 @@ export class Mapper {
     this.script = script;
     this.state = state;
     this.to = head.to;
-    this.at = this.from = head.from;
+    this.at = this.sent = this.from = head.from;
     this.sliceEnd = beginSlice(head, state);
     const { output } = state;
     const caller = script.caller('map');
     const map = (item) => state.context.run(caller, item);
     const call = head.startsAhead === undefined ? map : (item) => channel.startWhenPermitted(() => map(item));
     this.call = output === undefined ? call : (item) => (output.enter(this.at, item), call(item));
-    this.outcomes = new Outcomes(channel, script.sources, head.from);
-    this.outcomes.failuresMax = getFailuresMax(head);
+    this.failuresMax = getFailuresMax(head);
     this.pairs = head.buckets ? new Pairs(script, head.buckets) : undefined;
+    /** Without effects, the finished items may run again after a crash. */
+    this.isRecording = head.mayHaveEffects === true;
+    state.beginEffects = () => {
+      this.isRecording = true;
+      if (this.#lines.length > 0) this.#flushLines();
+    };
   }
 
   /** Sends the finished results while an asynchronous item waits. Returns a function that ends this. */
@@ -115,27 +95,20 @@ export class Mapper {
       return this.flush();
     }
     // The block contains an invalid item. To find this item, the block is parsed again line by line.
-    if (count > 0) for (const line of linesOf(block)) await this.mapLine(line);
+    if (count > 0) for (const line of linesOf(block)) await this.#mapLine(line);
   }
 
-  async mapLine(line) {
+  async #mapLine(line) {
     this.state.at(this.at);
     let item;
     try {
       item = JSON.parse(quoteLongIntegers(line.toString()));
     } catch (thrown) {
-      return this.failWith(
+      return this.#failWith(
         { message: scrub(`the item is not JSON: ${thrown.message}`) },
         line.toString('utf8', 0, 1000),
       );
     }
-    return this.#map(1, () => item);
-  }
-
-  /** Maps an item that has already run. `end` returns its result or throws its error. */
-  replay(item, end) {
-    this.call = end;
-    this.#isReplaying = true;
     return this.#map(1, () => item);
   }
 
@@ -150,18 +123,20 @@ export class Mapper {
       try {
         const given = call(item);
         const line = encode(mustSettle(given) ? await script.settled(given) : given);
-        if (line.length > longChars) await this.#sendLong(line);
+        if (line.length > longChars) await this.#send(createResultFrame(line));
         else this.#add(line);
       } catch (thrown) {
         await this.#fail(thrown, item);
       }
     }
+    state.at();
   }
 
   #add(line) {
     this.#lines.push(line);
     this.#size += line.length + 1;
     this.at += 1;
+    if (this.isRecording && !this.state.records.addResult(this.at - 1, line)) this.#flushLines();
   }
 
   async #mapPairs(pairs, count, itemAt) {
@@ -172,12 +147,18 @@ export class Mapper {
       const item = itemAt(i);
       try {
         const given = this.call(item);
-        await pairs.add(mustSettle(given) ? await this.script.settled(given) : given);
+        const lines = await pairs.add(mustSettle(given) ? await this.script.settled(given) : given);
         this.at += 1;
+        if (this.isRecording && lines !== undefined) await this.#recordPairs(lines);
       } catch (thrown) {
         await this.#fail(thrown, item);
       }
     }
+    this.state.at();
+  }
+
+  async #recordPairs(lines) {
+    if (!this.state.records.add(this.at - 1, createPairsFrame(1, joinBuckets(lines)))) await this.flush();
   }
 
   #isDue(everyMs) {
@@ -188,7 +169,6 @@ export class Mapper {
   async #flushOrEnd() {
     this.#flushedAt = performance.now();
     await this.flush();
-    if (this.#isReplaying) return;
     const isOver = this.state.ending.hasBegun || performance.now() >= this.sliceEnd;
     if ((isOver && this.at > this.from) || this.state.hasReached('finish')) throw new Full();
   }
@@ -196,13 +176,16 @@ export class Mapper {
   /** Sends the results that are finished. The executor keeps them even if this process exits. */
   async flush() {
     const now = performance.now();
-    if (this.at > this.outcomes.sent) {
-      if (this.pairs === undefined) this.#flushLines();
-      else await this.#flushPairs(this.pairs);
-    }
+    await this.#sendFinished(this.at);
     if (now - this.#iteratedAt < loopMs) return;
     await nextIteration();
     this.#iteratedAt = performance.now();
+  }
+
+  async #sendFinished(begunUpTo) {
+    if (this.at === this.sent) return;
+    if (this.pairs === undefined) this.#flushLines();
+    else await this.#flushPairs(this.pairs, begunUpTo);
   }
 
   #flushLines() {
@@ -210,43 +193,49 @@ export class Mapper {
     const body = Buffer.from(this.#lines.join('\n'));
     this.#lines = [];
     this.#size = 0;
-    this.outcomes.results(this.at - this.outcomes.sent, body);
+    this.channel.send(messages.results, u32(this.at - this.sent), body);
+    this.#markSent();
   }
 
-  async #flushPairs(pairs) {
+  #markSent() {
+    this.sent = this.at;
+    this.state.clearRecords();
+  }
+
+  async #flushPairs(pairs, begunUpTo) {
     let parts;
     try {
       parts = await pairs.take();
     } catch (thrown) {
       if (!(thrown instanceof PairsError)) throw thrown;
       // `combine` failed for the pairs of several items, so the responsible item is unknown. The failure is reported for the first one. The
-      // other items are returned to the leader and run again.
-      this.outcomes.failure(describe(thrown.cause, this.script.sources));
+      // executor decides about the others.
+      this.state.startedUpTo(begunUpTo);
+      this.channel.sendFrames([createFailureFrame(this.sent, describe(thrown.cause, this.script.sources))]);
       throw new Full();
     }
-    const head = { items: this.at - this.outcomes.sent, buckets: parts.map(([bucket, raw]) => [bucket, raw.length]) };
-    this.channel.sendRaw(messages.pairs, head, ...parts.map(([, raw]) => raw));
-    this.outcomes.sent = this.at;
+    this.channel.sendFrames([createPairsFrame(this.at - this.sent, parts)]);
+    this.#markSent();
   }
 
-  async #sendLong(line) {
-    const raw = Buffer.from(`${line}\n`);
-    if (raw.length > resultBytesMax)
-      throw new NotJson(`the result has ${raw.length - 1} bytes; the limit is ${resultBytesMax}`);
-    await this.flush();
+  /** Sends the outcome of the next item after the finished results. */
+  async #send(frame) {
+    await this.#sendFinished(this.at + 1);
+    this.channel.sendFrames([frame]);
     this.at += 1;
-    this.outcomes.results(1, raw);
+    this.#markSent();
   }
 
   async #fail(thrown, item) {
     if (thrown instanceof Closed || thrown instanceof Full) throw thrown;
-    await this.failWith(describe(thrown, this.script.sources), textOf(item));
+    await this.#failWith(describe(thrown, this.script.sources), textOf(item));
   }
 
-  async failWith(failure, text) {
-    await this.flush();
-    this.at += 1;
-    this.outcomes.failure(failure, text);
+  /** @throws Full after too many failures. */
+  async #failWith(failure, text) {
+    await this.#send(createFailureFrame(this.at, failure, text));
+    this.#failed += 1;
+    if (this.#failed >= this.failuresMax) throw new Full();
   }
 }
 
@@ -255,13 +244,5 @@ function parsed(block) {
     return decodeLines(block);
   } catch {
     return undefined;
-  }
-}
-
-export function textOf(item) {
-  try {
-    return JSON.stringify(item) ?? String(item);
-  } catch {
-    return `(${typeof item})`;
   }
 }

@@ -7,12 +7,15 @@ import { runInNewContext } from 'node:vm';
 
 /** The pause between two checks doubles between these values (ms), because a collection takes long in a large heap. */
 const pauseMsMin = 20;
-const pauseMsMax = 10_000;
+const pauseMsMax = 5_000;
+/** A promise can stay reachable for ever, as in the queue of a connection pool. So it also fails after this time without progress (ms). */
+const silenceMsMax = 30_000;
 
 /** The promises that the functions of a script have returned, and that have not settled. */
 export class OpenPromises {
   #open = new Set();
   #timer;
+  #progressAt = 0;
   /** Starts the checks again with their shortest pause. Does nothing before {@link rejectUnreachable}. */
   #restart = () => {};
 
@@ -27,20 +30,26 @@ export class OpenPromises {
     return entry.promise;
   }
 
-  /** From now on, rejects each promise that can no longer settle with the error that `createError` returns. */
+  noteProgress() {
+    this.#progressAt = performance.now();
+  }
+
+  /** From now on, rejects each promise that can no longer settle, or makes no progress, with the error that `createError` returns. */
   rejectUnreachable(createError) {
     setFlagsFromString('--expose-gc');
     const collectGarbage = runInNewContext('gc');
     const check = (pauseMs) => {
       if (this.#open.size > 0) collectGarbage();
+      const isSilent = performance.now() - this.#progressAt >= silenceMsMax;
       for (const entry of this.#open) {
         entry.weakLink ??= new WeakRef(entry.link);
         entry.link = undefined;
-        if (entry.weakLink.deref() === undefined && this.#open.delete(entry)) entry.reject(createError());
+        if ((isSilent || entry.weakLink.deref() === undefined) && this.#open.delete(entry)) entry.reject(createError());
       }
       this.#timer = setTimeout(check, pauseMs, Math.min(2 * pauseMs, pauseMsMax)).unref();
     };
     this.#restart = () => {
+      this.noteProgress();
       clearTimeout(this.#timer);
       this.#timer = setTimeout(check, 0, pauseMsMin).unref();
     };

@@ -1,19 +1,20 @@
-/** Runs the items of a part that overlap. The mapper for one item at a time reports the outcomes. */
-import { decodeLines, linesOf } from './encode.mjs';
+/** Runs the items of a part that overlap, and turns each outcome into its frame. */
+import { Closed } from './channel.mjs';
+import { decodeLines, encode, linesOf } from './encode.mjs';
+import { describe, scrub } from './failures.mjs';
+import { createFailureFrame, createPairsFrame, createResultFrame, textOf } from './outcomes.mjs';
 import { LeftFiles } from './output-folder.mjs';
-import { Mapper, textOf } from './mapping.mjs';
 import { Overlap } from './overlap.mjs';
+import { Pairs, PairsError } from './pairs.mjs';
 import { collected, isGenerator } from './script.mjs';
 
 /** Runs a `map` part with several items at once. Returns the content of the message `ended`. @throws Missing; Closed. */
 export async function mapAtOnce(channel, script, state, head) {
-  // `Overlap` observes the time slice and the rate, so the mapper must not.
-  const mapper = new Mapper(channel, script, state, { ...head, runMs: undefined, startsAhead: undefined });
-  mapper.outcomes.failuresMax = head.overlap.failuresMax;
+  const items = new ScriptItems(script, head, state.output);
   // The items have one working directory, so it must not be the folder of the first item.
   state.output?.end();
   const shared = state.output && new LeftFiles();
-  const end = await new Overlap(channel, state, head, new ScriptItems(mapper, script, head.base, state.output)).run();
+  const end = await new Overlap(channel, state, head, items).run();
   const left = shared?.find();
   return left === undefined ? end : { fatal: explainSharedFile(left) };
 }
@@ -28,14 +29,14 @@ class ScriptItems {
   #lines = new Map();
   #arrived;
 
-  constructor(mapper, script, base, output) {
+  constructor(script, { base, from, buckets }, output) {
     this.output = output;
-    this.mapper = mapper;
     this.script = script;
     this.files = script.files;
     this.call = script.caller('map');
     this.base = base;
-    this.#arrived = mapper.at;
+    this.buckets = buckets;
+    this.#arrived = from;
   }
 
   addPage(count, block) {
@@ -43,34 +44,45 @@ class ScriptItems {
   }
 
   /**
-   * Prepares an item. `run` runs it. `report(end)` sends what `end` returns or throws, and `fail` sends a failure. One of these two must be
-   * called, in the order of the items.
+   * Prepares an item. `run` runs it, and resolves with its outcome: {frame, isFailure}. `fail` returns the outcome for a failure that the item
+   * does not report itself.
    */
   prepare(number) {
-    const { mapper } = this;
     const line = this.#lines.get(number);
     this.#lines.delete(number);
     let item;
     try {
       [item] = line === undefined ? [this.base + number] : decodeLines(line);
     } catch (thrown) {
-      const report = () => mapper.mapLine(line);
-      return { run: () => Promise.reject(thrown), report, fail: report };
+      const failure = { message: scrub(`the item is not JSON: ${thrown.message}`) };
+      const fail = () => ({
+        frame: createFailureFrame(number, failure, line.toString('utf8', 0, 1000)),
+        isFailure: true,
+      });
+      return { run: async () => fail(), fail };
     }
     if (this.files !== undefined) item = this.files.open(number, item);
     const removeFile = this.files?.keepLast();
-    return {
-      folder: this.output?.create(number, item),
-      run: async () => {
-        const value = await this.call(item);
-        return isGenerator(value) ? this.script.follow(collected(value)) : value;
-      },
-      report: (end) => mapper.replay(item, end).finally(removeFile),
-      fail: (failure) => mapper.failWith(failure, textOf(item)),
+    const fail = (failure) => ({ frame: createFailureFrame(number, failure, textOf(item)), isFailure: true });
+    const run = async () => {
+      try {
+        return { frame: await this.#map(item), isFailure: false };
+      } catch (thrown) {
+        if (thrown instanceof Closed) throw thrown;
+        return fail(describe(thrown instanceof PairsError ? thrown.cause : thrown, this.script.sources));
+      } finally {
+        removeFile?.();
+      }
     };
+    return { folder: this.output?.create(number, item), run, fail };
   }
 
-  flush() {
-    return this.mapper.flush();
+  async #map(item) {
+    const given = await this.call(item);
+    const value = isGenerator(given) ? await this.script.follow(collected(given)) : given;
+    if (!this.buckets) return createResultFrame(encode(value));
+    const pairs = new Pairs(this.script, this.buckets);
+    await pairs.add(value);
+    return createPairsFrame(1, await pairs.take());
   }
 }

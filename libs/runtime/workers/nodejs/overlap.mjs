@@ -1,7 +1,7 @@
 /** Runs several items of a part at once, and reports them in order. This module decides when items start and when they are given up. */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { isValid, messages } from './channel.mjs';
-import { Full, beginSlice, getFailuresMax } from './mapping.mjs';
+import { beginSlice, getFailuresMax, loopMs, nextIteration } from './mapping.mjs';
 
 /** Maximum time between two checks of the timeouts (ms). */
 const tickMsMax = 250;
@@ -10,9 +10,11 @@ const current = new AsyncLocalStorage();
 
 const runAsCurrent = (item) => current.run(item, item.run);
 
-const rethrow = (thrown) => () => {
-  throw thrown;
-};
+/** No item starts while the outcomes that wait for an earlier item have this size (bytes). */
+const recordedBytesMax = 8 * 1024 * 1024;
+
+/** Resolves when no promise has a reaction left to run. */
+const drainPromises = () => new Promise((resolve) => process.nextTick(resolve));
 
 /** Runs one part. */
 export class Overlap {
@@ -24,6 +26,7 @@ export class Overlap {
   #failed = 0;
   #isReading = false;
   #checkedAt = performance.now();
+  #iteratedAt = performance.now();
   #closed;
   #wake = () => {};
 
@@ -54,8 +57,6 @@ export class Overlap {
         if (!(await this.#step())) break;
         await woken;
       }
-    } catch (thrown) {
-      if (!(thrown instanceof Full)) throw thrown;
     } finally {
       clearInterval(timer);
       this.state.overlap = undefined;
@@ -82,18 +83,25 @@ export class Overlap {
   /** Does all that needs no wait. Returns whether the part continues. */
   async #step() {
     if (this.#closed !== undefined) throw this.#closed;
-    while (this.#unreported[0]?.send !== undefined) await this.#unreported.shift().send();
-    await this.items.flush();
-    this.state.at(this.next - this.#unreported.length);
+    this.#report();
     for (const permit of this.#permits.splice(0)) {
       this.#asked -= 1;
-      if (isValid(permit) && !this.#isHalted()) this.#start();
+      if (isValid(permit)) await this.#start();
     }
-    while (this.startsAhead === 0 && this.#wantsMore() && this.#countRoom() > 0) this.#start();
+    while (this.startsAhead === 0 && this.#wantsMore() && this.#countRoom() > 0) await this.#start();
     while (this.#wantsMore() && this.#asked < Math.min(this.startsAhead, this.#countRoom())) this.#ask();
     if (this.#wantsMore() && !this.#isReading && this.arrived < Math.min(this.to, this.next + this.most.runningMax))
       this.#read();
     return this.#unreported.length > 0 || this.#wantsMore() || (this.#asked > 0 && !this.#isHalted());
+  }
+
+  #report() {
+    const open = this.#unreported.findIndex(({ frame }) => frame === undefined);
+    const ended = this.#unreported.splice(0, open < 0 ? this.#unreported.length : open);
+    if (ended.length === 0) return;
+    this.channel.sendFrames(ended.map(({ frame }) => frame));
+    if (this.#unreported.length === this.#running.size) this.state.records.size = 0;
+    this.state.at(this.next - this.#unreported.length);
   }
 
   #isHalted() {
@@ -110,6 +118,7 @@ export class Overlap {
 
   #countRoom() {
     const { runningMax, startedMax } = this.most;
+    if (this.state.records.size > recordedBytesMax) return 0;
     return Math.min(this.arrived - this.next, runningMax - this.#running.size, startedMax - this.#unreported.length);
   }
 
@@ -134,30 +143,36 @@ export class Overlap {
     void promise.then(take, (thrown) => (this.#closed = thrown)).then(() => this.#wake());
   }
 
-  #start() {
+  /** An item that ends without a wait is recorded before the next one starts. */
+  async #start() {
+    // The executor first halts the part, and then reads this number. So it knows each item that can still start.
+    this.state.startedUpTo(this.next + 1);
+    if (this.#isHalted()) return this.state.startedUpTo(this.next);
     const item = { ...this.items.prepare(this.next), number: this.next, since: performance.now(), ranMs: 0, idleMs: 0 };
     this.next += 1;
-    this.state.startedUpTo(this.next);
     this.#unreported.push(item);
     this.#running.add(item);
-    this.state.context.run(runAsCurrent, item).then(
-      (value) => this.#end(item, () => item.report(() => value), false),
-      (thrown) => this.#end(item, () => item.report(rethrow(thrown)), true),
-    );
+    this.#receive(this.state.context.run(runAsCurrent, item), (outcome) => this.#end(item, outcome));
+    await drainPromises();
+    if (performance.now() - this.#iteratedAt < loopMs) return;
+    this.#report();
+    await nextIteration();
+    this.#iteratedAt = performance.now();
   }
 
-  #end(item, send, isFailure) {
+  #end(item, { frame, isFailure }) {
     if (!this.#running.delete(item)) return;
-    item.send = send;
+    item.frame = frame;
+    this.state.records.add(item.number, frame);
+    this.state.at();
     this.#ended += 1;
     if (isFailure) this.#failed += 1;
-    this.#wake();
   }
 
   /** A promise cannot be stopped. So no further item starts, and the executor kills the worker after the part. */
   #giveUp(item, cause) {
     const failure = this.state.ending.giveUp(cause);
-    this.#end(item, () => item.fail(failure), true);
+    this.#end(item, item.fail(failure));
   }
 
   #describeExcess(number) {

@@ -34,15 +34,15 @@ export class Pairs {
 
   /**
    * Adds all pairs that `map` returned for an item. If the script throws an error before it has returned all pairs of the item, adds none
-   * of them.
+   * of them. Returns their [[bucket, line]], unless they wait for `combine`.
    */
   async add(produced) {
-    if (produced === undefined || produced === null) return;
-    const pairs = (await this.script.listed(produced)) ?? entries(produced);
+    const given = produced ?? [];
+    const pairs = (await this.script.listed(given)) ?? entries(given);
     pairs.forEach(check);
-    if (this.#combine === undefined) this.#write(pairs);
-    else this.#groups.addAll(pairs);
+    const lines = this.#combine === undefined ? this.#write(pairs) : void this.#groups.addAll(pairs);
     this.#count += pairs.length;
+    return lines;
   }
 
   #write(pairs) {
@@ -51,12 +51,11 @@ export class Pairs {
       return [bucket, `${start}${encode(value)}]`];
     });
     for (const [bucket, line] of lines) this.#put(bucket, line);
+    return lines;
   }
 
   #put(bucket, line) {
-    const known = this.#lines.get(bucket);
-    if (known === undefined) this.#lines.set(bucket, [line]);
-    else known.push(line);
+    addLine(this.#lines, bucket, line);
     this.#bytes += line.length;
   }
 
@@ -77,10 +76,10 @@ export class Pairs {
   /** Returns [[bucket, lines]] with the pairs that were added since the last call. @throws PairsError. */
   async take() {
     if (this.#combine !== undefined) await this.#combineGroups(this.#combine);
-    const taken = [...this.#lines].sort(([a], [b]) => a - b);
+    const taken = encodeBuckets(this.#lines);
     this.#lines = new Map();
     this.#count = this.#bytes = 0;
-    return taken.map(([bucket, lines]) => [bucket, Buffer.from(`${lines.join('\n')}\n`)]);
+    return taken;
   }
 
   async #combineGroups(combine) {
@@ -96,6 +95,22 @@ export class Pairs {
       throw new PairsError('combine failed', { cause: thrown });
     }
   }
+}
+
+function addLine(buckets, bucket, line) {
+  const known = buckets.get(bucket);
+  if (known === undefined) buckets.set(bucket, [line]);
+  else known.push(line);
+}
+
+const encodeBuckets = (buckets) =>
+  [...buckets].sort(([a], [b]) => a - b).map(([bucket, lines]) => [bucket, Buffer.from(`${lines.join('\n')}\n`)]);
+
+/** Converts the result of `Pairs.add` to the form of `Pairs.take`. */
+export function joinBuckets(lines) {
+  const buckets = new Map();
+  for (const [bucket, line] of lines) addLine(buckets, bucket, line);
+  return encodeBuckets(buckets);
 }
 
 /**

@@ -6,11 +6,12 @@ import { Worker } from 'node:worker_threads';
 
 const replyKey = 'das.questions';
 const questionAt = 256;
+const replyAt = 512;
 
 const serve = `
 const { openSync, readSync, writeSync } = require('node:fs');
 const { parentPort, workerData: { path } } = require('node:worker_threads');
-const fd = openSync(path, 'a+'), question = new BigUint64Array(1);
+const fd = openSync(path, 'r+'), question = new BigUint64Array(1);
 let answered = 0n, isWaiting = false, session;
 parentPort.once('message', () => setInterval(() => {
   readSync(fd, question, 0, 8, ${questionAt});
@@ -22,7 +23,7 @@ parentPort.once('message', () => setInterval(() => {
     // With an open session, the main thread would wait for it at its exit.
     session.disconnect();
     isWaiting = false;
-    try { writeSync(fd, '\\n' + reply.result.value + '\\n'); } catch {}
+    try { writeSync(fd, '\\n' + reply.result.value + '\\n', ${replyAt}); } catch {}
   });
 }, 250));`;
 

@@ -26,6 +26,7 @@ function makeDas({ params, node, job, context = {} }, state) {
     context,
     part: null,
     attempt: null,
+    isRepeat: false,
     traceparent: null,
     Fail,
     Retry,
@@ -42,6 +43,7 @@ function makeDas({ params, node, job, context = {} }, state) {
       if (share !== undefined && !Number.isFinite(share))
         throw new TypeError('das.progress: the share must be a number from 0 to 1');
       state.advance();
+      state.ending.promises.noteProgress();
     },
   };
 }
@@ -97,9 +99,9 @@ export class Script {
   }
 
   /** Sets the properties of the module `das` that describe the current part. */
-  begin({ job, context = {}, part, attempt, traceparent = null }) {
+  begin({ job, context = {}, part, attempt, isRepeat = false, traceparent = null }) {
     if (job !== this.das.job) replaceContent(this.das.context, context);
-    Object.assign(this.das, { job, part, attempt, traceparent });
+    Object.assign(this.das, { job, part, attempt, isRepeat, traceparent });
     this.#loader?.updateDasExports();
     if (traceparent === null) delete process.env.TRACEPARENT;
     else process.env.TRACEPARENT = traceparent;

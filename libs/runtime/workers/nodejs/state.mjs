@@ -4,21 +4,23 @@
  */
 import { openSync, readSync, writeSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { Records } from './records.mjs';
 
 const file = '.das-progress';
-const counterAt = 8;
 const stopStageAt = 16;
 const stopStages = { finish: 1, report: 2, cancel: 3 };
 const startedAt = 24;
+const counterAt = 32;
 const two32 = 2 ** 32;
 
 /**
- * The numbers in the shared file: the current item, a counter of all other progress, the stage of a stop, and the end of the started
- * items. The executor writes the third number.
+ * The numbers in the shared file: the current item, the size of the records, the stage of a stop, the end of the started items, and a
+ * counter of all other progress. The executor writes the third number.
  */
 export class State {
   path = resolve(file);
   fd = openSync(file, 'r+');
+  records = new Records(this.fd);
   /** Set in a local worker. A shutdown also ends the programs that the functions call, so no later result may count. */
   exitsInShutdown = false;
   /** The folder for files that the script writes, if the job returns them. */
@@ -35,19 +37,33 @@ export class State {
   limitMessages;
   /** The current item, or the oldest one if several run at once. */
   item;
-  #item = new Uint32Array(2);
-  #itemBytes = new Uint8Array(this.#item.buffer);
+  /** Sends the finished results, and records the later ones. A part without effects calls it at its first lock. */
+  beginEffects = () => {};
+  #numbers = new Uint32Array(4);
+  #numberBytes = new Uint8Array(this.#numbers.buffer);
   #counter = new Uint32Array(2);
   #counterBytes = new Uint8Array(this.#counter.buffer);
   #flag = new Uint8Array(8);
   #controller = new AbortController();
 
-  /** Records the current item, so that a crash is attributed to the right item. This is one write of 8 bytes, which takes 0.9 us. */
-  at(item, position = 0) {
-    if (position === 0) this.item = item;
-    this.#item[0] = item % two32;
-    this.#item[1] = item / two32;
-    writeSync(this.fd, this.#itemBytes, 0, 8, position);
+  /** Publishes the current item and the records, so that a crash fails only the right item. This is one write, which takes 0.9 us. */
+  at(item = this.item) {
+    this.item = item;
+    this.#numbers[2] = this.records.size;
+    this.#write(item, 16, 0);
+  }
+
+  /** Must be called when all recorded outcomes have been sent. */
+  clearRecords() {
+    if (this.records.size === 0) return;
+    this.records.size = 0;
+    this.at();
+  }
+
+  #write(item, bytes, position) {
+    this.#numbers[0] = item % two32;
+    this.#numbers[1] = item / two32;
+    writeSync(this.fd, this.#numberBytes, 0, bytes, position);
   }
 
   /** Returns the item whose code runs at the moment, if it is known. */
@@ -55,9 +71,9 @@ export class State {
     return this.overlap === undefined ? this.item : this.overlap.findActive()?.number;
   }
 
-  /** Records the end of the items that have started, if several run at once or a module reads them in advance. */
+  /** Records the end of the items that have started, if it does not follow from the current item. */
   startedUpTo(item) {
-    this.at(item, startedAt);
+    this.#write(item, 8, startedAt);
   }
 
   /** Records progress of the script. */

@@ -21,7 +21,7 @@ export {
   newLogBudget,
 } from './core/log-lines.js';
 export { NodeIncompatibleError, WorkerExitedError } from './ports/errors.js';
-export type { RuntimeWorker } from './ports/runtime.js';
+export type { RuntimeWorker, WorkerPosition } from './ports/runtime.js';
 export type {
   Overlap,
   Page,

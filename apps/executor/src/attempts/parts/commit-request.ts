@@ -1,6 +1,6 @@
 /* Converts the outcome of a part to the request that the store gets. */
 import { type CommitRequest, type Failure, type ItemFailure, getMode, limits } from '@das/contracts';
-import { type Commit, type PartOutcome, countDoneItems, createFatalCommit, retryOnlyCrash } from '@das/executor-core';
+import { type Commit, type PartOutcome, countDoneItems, createFatalCommit } from '@das/executor-core';
 import type { PartContext } from './part-context.js';
 
 /** `items` is the number of items that a `split` has returned. */
@@ -48,12 +48,13 @@ function createRequest(context: PartContext, outcome: PartOutcome, busyMs: numbe
     rows: [],
     done: [...outcome.done],
     failures: outcome.failures.map((failure, i) => {
-      const named = addFileName(context, spec.retriesOnlyCrashes === true ? retryOnlyCrash(failure) : failure);
+      const named = addFileName(context, failure);
       return i < limits.fullFailuresMax ? named : shorten(named);
     }),
     unfinished: [...outcome.unfinished],
     ...(outcome.kept && { kept: outcome.kept }),
     busyMs,
+    ...(outcome.failures.length > 0 && context.mayHaveEffects() && { mayHaveEffects: true }),
     ...(context.locks.isUsed && { usesLocks: true }),
     ...(assignment.mayEndJob === true ? { mayEndJob: true } : {}),
   };

@@ -1,6 +1,13 @@
-/* Decides which items fail, and which run again, after their worker has exited. */
-import type { Failure, ItemFailure } from '@das/contracts';
-import { type PartOutcome, startedItemsMax, toCrashOutcome, toSharedCrashOutcome } from '@das/executor-core';
+/* Explains why a worker has exited. The core then decides which items fail. */
+import { type Failure, type ItemFailure, mayRunAgain } from '@das/contracts';
+import {
+  type EndedRun,
+  type Interruption,
+  type PartOutcome,
+  createBystanderFailure,
+  toCrashOutcome,
+  toFailedOnlyOutcome,
+} from '@das/executor-core';
 import type { Exit } from '@das/sandbox';
 import { type ExitCause, type LimitKind, createExitFailure } from '@das/workers';
 import { competesForMemory, withWiderRetry } from '../stopping/job-limits.js';
@@ -14,16 +21,22 @@ export interface ImportLimit {
 }
 
 /** The last report of a worker before its exit. */
-interface Received {
-  /** The first item whose result has not been received. */
-  readonly next: number;
-  readonly failures: readonly ItemFailure[];
-}
+type Received = Pick<EndedRun, 'next' | 'failures'>;
 
 /** Returns whether the files of the items stay with the worker until the part ends, so that they are lost with it. */
-export function losesFiles({ spec, assignment }: PartContext): boolean {
-  return spec.options.outputFiles === true || assignment.remoteUse !== undefined;
-}
+export const losesFiles = ({ assignment }: PartContext): boolean => assignment.remoteUse !== undefined;
+
+export const toEndedRun = (context: PartContext, { next, failures }: Received, begunUpTo: number): EndedRun => ({
+  range: { from: context.assignment.from, to: context.assignment.to },
+  next,
+  failures,
+  begunUpTo,
+  mayHaveEffects: context.mayHaveEffects(),
+});
+
+/** Returns a run of which nothing can be kept. Its finished items then count like those that it has only begun. */
+export const toLostRun = (context: PartContext, begunUpTo: number): EndedRun =>
+  toEndedRun(context, { next: context.assignment.from, failures: [] }, begunUpTo);
 
 export function toImportOutcome(
   context: PartContext,
@@ -34,29 +47,40 @@ export function toImportOutcome(
   const { from, to } = context.assignment;
   const because = { ...limit, timeoutMs: undefined };
   const cause = reason ?? explainExit(context, from, exit, because);
-  return toCrashOutcome({ from, to }, from, undefined, addOrigin(context, cause));
+  return toFailedOnlyOutcome({ from, to }, { ...addOrigin(context, cause), item: from });
 }
 
 export function toExitOutcome(context: PartContext, exit: Exit, about: RunDetails, received: Received): PartOutcome {
-  const { from, to, kind } = context.assignment;
-  const { item, reason, memory } = about;
-  const { next, failures } = received;
-  const shared = toSharedOutcome(context, about, received);
-  if (shared !== undefined) return shared;
-  // An item can exceed these limits although its result has been received.
-  const first = reason === 'outputFiles' || reason === 'wall' ? from : next;
-  const at = item !== undefined && item >= first && item < to ? item : next;
+  const { from, kind } = context.assignment;
+  const { reason, memory, suspect, begunUpTo } = about;
   const because = {
     ended: reason === 'importing' ? undefined : reason,
     memory,
     timeoutMs: context.spec.options.timeoutMs,
   };
-  const cause = explainExit(context, at, exit, because);
-  if (kind !== 'map') return toFailedOutcome(context, cause);
-  const failure = addOrigin(context, cause);
-  // The folder of the worker is deleted with the worker. So the files of the finished items are lost, and these items run again.
-  if (losesFiles(context) || at < next) return toCrashOutcome({ from, to }, from, at, failure);
-  return toCrashOutcome({ from, to }, next, item, failure, failures);
+  if (kind !== 'map') return toFailedOutcome(context, explainExit(context, from, exit, because));
+  const explain = (item: number): Failure => explainExit(context, item, exit, because);
+  const run = losesFiles(context)
+    ? toLostRun(context, Math.max(received.next, begunUpTo))
+    : toEndedRun(context, received, begunUpTo);
+  return toCrashOutcome(run, blame(context, suspect, explain));
+}
+
+/** Returns an interruption in which the other items name the failure of the suspect. */
+export function blame(
+  context: PartContext,
+  suspect: Interruption['suspect'],
+  explain: (item: number) => Failure,
+): Interruption {
+  const cause = typeof suspect === 'number' ? `its worker has ended (${explain(suspect).message})` : undefined;
+  const describe = (item: number, isSuspect: boolean): Failure =>
+    addOrigin(context, isSuspect ? explain(item) : addItemText(context, item, createBystanderFailure(item, cause)));
+  return { suspect, describe };
+}
+
+export function addItemText(context: PartContext, item: number, failure: Failure): Failure {
+  const itemText = findItemText(context, item);
+  return itemText === undefined ? failure : { ...failure, itemText };
 }
 
 /** `wasKilled`: a process of the item was killed, probably for memory. */
@@ -70,41 +94,25 @@ export function withMemoryRetry(
 }
 
 /**
- * Gives one more try to an item that has crashed, hung or run out of a resource in a worker of several jobs, because an earlier job may be
- * the cause. That try gets a new worker. An item with ordinary retries uses them first.
+ * Gives one more try to an item without effects that has crashed, hung or run out of a resource in a worker of several jobs, because an earlier
+ * job may be the cause. That try gets a new worker. An item with ordinary retries uses them first.
  */
 export function withNewWorkerRetry<F extends Pick<ItemFailure, 'message' | 'retry'>>(
-  { run, spec, assignment }: PartContext,
+  context: PartContext,
   failure: F,
 ): F {
+  const { run, spec, assignment } = context;
   const isLastTry = assignment.tries >= spec.options.retries;
-  return run.hasReusedWorker && isLastTry && failure.retry !== false ? { ...failure, retry: 'newWorker' } : failure;
-}
-
-/** Returns the outcome of a crash that each of several started items can have caused. Returns undefined for any other crash. */
-function toSharedOutcome(
-  context: PartContext,
-  { item = 0, startedUpTo = 0, reason }: RunDetails,
-  { next, failures }: Received,
-): PartOutcome | undefined {
-  if (reason === 'outputFiles' || reason === 'aborted') return undefined;
-  const range = { from: context.assignment.from, to: context.assignment.to };
-  const oldest = Math.max(next, item);
-  const running = { from: oldest, to: Math.min(startedUpTo, range.to, oldest + startedItemsMax) };
-  if (running.to - running.from < 2) return undefined;
-  if (losesFiles(context)) return toSharedCrashOutcome(range, range.from, running, []);
-  return toSharedCrashOutcome(range, next, running, failures);
+  const isFree = run.hasReusedWorker && mayRunAgain({ mayHaveEffects: context.mayHaveEffects() });
+  return isFree && isLastTry && failure.retry !== false ? { ...failure, retry: 'newWorker' } : failure;
 }
 
 /** The reasons to stop a worker that the files or the timers of an earlier job can cause. */
 const mayBeInherited = new Set<ExitCause['ended']>(['scratch', 'disk', 'stuck', 'wall']);
 
 function explainExit(context: PartContext, item: number, exit: Exit, cause: ExitCause): Failure {
-  const itemText = findItemText(context, item);
-  const failure = {
-    ...createExitFailure(context.assignment.kind, item, exit, cause, context.run.bounds.words),
-    ...(itemText !== undefined && { itemText }),
-  };
+  const { assignment, run } = context;
+  const failure = addItemText(context, item, createExitFailure(assignment.kind, item, exit, cause, run.bounds.words));
   if (cause.ended !== undefined)
     return mayBeInherited.has(cause.ended) ? withNewWorkerRetry(context, failure) : failure;
   // Without control groups, SIGKILL is the only sign that the memory of the machine was exhausted.

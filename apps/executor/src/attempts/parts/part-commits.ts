@@ -1,11 +1,14 @@
 /* Builds the commit of a part from the way in which its run has ended, and from what its sink has received. */
-import { findTimeSlice } from '@das/contracts';
+import { type Failure, findTimeSlice } from '@das/contracts';
 import { ItemsFailedError } from '@das/environments';
 import {
   type Commit,
   type PartOutcome,
   type RecordedPart,
+  createBystanderFailure,
   divideRest,
+  isInterrupted,
+  toCrashOutcome,
   toPartOutcome,
   toRecallOutcome,
   toStoppedOutcome,
@@ -23,7 +26,7 @@ import { createCommandFailure } from '../../commands/command-failures.js';
 import { createRefusalFailure, isPermanent } from '../../output/store-faults.js';
 import { NothingFinishedError } from '../stopping/early-finish.js';
 import { addOrigin, createCommit, failJob, findItemText, toFailedOutcome } from './commit-request.js';
-import { losesFiles, toExitOutcome, withNewWorkerRetry } from './crash-outcomes.js';
+import { addItemText, losesFiles, toEndedRun, toExitOutcome, withNewWorkerRetry } from './crash-outcomes.js';
 import type { PartContext, RunDetails } from './part-context.js';
 import type { PartSink } from './part-sink.js';
 
@@ -67,7 +70,7 @@ async function toEndedCommit(part: Part, end: RunResult & { kind: 'ended' }, abo
   // part is treated as if the worker had been stopped.
   if (sink.limit.over)
     return createCommit(context, toExitOutcome(context, { code: 0, signal: null }, about, sink), about.busyMs);
-  if (about.finishesEarly) return toStoppedCommit(part, about.busyMs, end.isSpent === true);
+  if (about.finishesEarly) return toStoppedCommit(part, about, end.isSpent === true);
   const outcome = assignment.kind === 'map' ? toMapOutcome(part, about) : toPartOutcome({ from, to }, to);
   return createCommit(context, outcome, about.busyMs, end.items);
 }
@@ -75,27 +78,30 @@ async function toEndedCommit(part: Part, end: RunResult & { kind: 'ended' }, abo
 /** An item that was killed together with its worker keeps what it has written until then. */
 async function toGoneCommit(part: Part, { exit }: RunResult & { kind: 'gone' }, about: RunDetails): Promise<Commit> {
   const { context, sink } = part;
+  if (context.assignment.kind === 'map' && about.begunUpTo <= context.assignment.from && !about.diedInShutdown)
+    throw new Error('the worker has ended before it began an item');
   if (about.diedInShutdown && losesFiles(context)) throw new NothingFinishedError();
   const commit = about.diedInShutdown
-    ? toStoppedCommit(part, about.busyMs, true)
+    ? toStoppedCommit(part, about, true)
     : createCommit(context, toExitOutcome(context, exit, about, sink), about.busyMs);
   const failures = await Promise.all(commit.request.failures.map((failure) => sink.addItemOutput(failure)));
   return { ...commit, request: { ...commit.request, failures } };
 }
 
 /** @throws NothingFinishedError. */
-function toStoppedCommit({ context, sink }: Part, busyMs: number, isInterrupted: boolean): Commit {
-  const { from, to } = context.assignment;
-  const outcome = toStoppedOutcome({ from, to }, sink.next, sink.failures);
-  const isSpoiled = isInterrupted && context.run.setup.hooks?.mixesFilesOfItems === true;
+function toStoppedCommit({ context, sink }: Part, { busyMs, begunUpTo }: RunDetails, isSpent: boolean): Commit {
+  const outcome = toStoppedOutcome(toEndedRun(context, sink, begunUpTo));
+  const isSpoiled = isSpent && context.run.setup.hooks?.mixesFilesOfItems === true;
   if (outcome.done.length + outcome.failures.length === 0 || isSpoiled) throw new NothingFinishedError();
   const commit = createCommit(context, outcome, busyMs);
   // The leader decides how a job that stops ends.
   return { ...commit, request: { ...commit.request, mayEndJob: undefined } };
 }
 
-function toMapOutcome({ context, sink }: Part, { busyMs, isCut }: RunDetails): PartOutcome {
-  const range = { from: context.assignment.from, to: context.assignment.to };
+function toMapOutcome({ context, sink }: Part, { busyMs, isCut, begunUpTo }: RunDetails): PartOutcome {
+  const run = toEndedRun(context, sink, begunUpTo);
+  const { range } = run;
+  if (isInterrupted(run)) return toCrashOutcome(run, { suspect: undefined, describe: describeGivenUp(context, sink) });
   if (context.isKept === true && sink.next === range.from)
     throw new Error('the worker did not run the items that it had kept');
   if (sink.next === range.from && !isCut)
@@ -104,6 +110,13 @@ function toMapOutcome({ context, sink }: Part, { busyMs, isCut }: RunDetails): P
   // A part ends early if its files reach the limit. Its remaining items then form parts that take about as long as this one.
   const timeSlice = isCut ? { partMs: busyMs } : findTimeSlice(context.assignment);
   return timeSlice ? divideRest(outcome, range, busyMs, timeSlice, context.spec.options.itemsPerSlot) : outcome;
+}
+
+/** A worker gives up items that have run together with a failed one: in one process of a command, or in one call of `combine`. */
+function describeGivenUp(context: PartContext, { failures }: PartSink): (item: number) => Failure {
+  const cause = failures.at(-1)?.message;
+  const shared = cause && `it has run together with an item that has failed (${cause})`;
+  return (item) => addOrigin(context, addItemText(context, item, createBystanderFailure(item, shared)));
 }
 
 /**

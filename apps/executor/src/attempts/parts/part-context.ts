@@ -1,5 +1,6 @@
 import type { Assignment, JobSpec } from '@das/contracts';
 import type { WorkerSetup } from '@das/environments';
+import type { Interruption } from '@das/executor-core';
 import type { EffectiveLimits, PooledWorker, ScriptFailure } from '@das/workers';
 import type { CommandRun } from '../../commands/command-run.js';
 import type { ItemOutputs } from '../../commands/item-outputs.js';
@@ -18,6 +19,8 @@ export interface AttemptTask {
   readonly input: PartInput;
   /** Set if the part is a command that runs once. */
   readonly command: CommandRun | undefined;
+  /** Returns whether the items that have begun so far may have had effects, so that they must not simply run again. */
+  readonly mayHaveEffects: () => boolean;
 }
 
 /** The members of `WorkerRun` that the helpers of an attempt read. That class describes them. */
@@ -46,10 +49,10 @@ export interface PartContext extends AttemptTask {
 /** What the executor knows about the end of a run. */
 export interface RunDetails {
   readonly busyMs: number;
-  /** The item that the worker processed last. */
-  readonly item: number | undefined;
-  /** Set if the worker runs several items at once: the end of the items that it has started. */
-  readonly startedUpTo: number | undefined;
+  /** The item that has ended the worker, if it has ended. */
+  readonly suspect: Interruption['suspect'];
+  /** The end of the items that may have begun. */
+  readonly begunUpTo: number;
   /** Set if the executor stopped the worker. */
   readonly reason: StopReason | undefined;
   /** True if the part received only some of its items, because the files of the items are too large. */

@@ -1,13 +1,14 @@
-import { nameItem } from '@das/contracts';
+import { type Failure, limits } from '@das/contracts';
 import { waitUnlessStopped } from '@das/store-client';
 import { type PooledWorker, annotateItem } from '@das/workers';
-import { type Commit, toCrashOutcome } from '@das/executor-core';
+import { type Commit, excludeItems, toCrashOutcome } from '@das/executor-core';
 import { type DiscardReason, OutputFilesError, describeDiscarded } from '../../files/collect-files.js';
 import type { FileSpool } from '../../files/file-spool.js';
 import type { JobLogsService } from '../../output/job-logs.service.js';
-import type { Output } from '../../output/output.js';
 import { addOrigin, createCommit, toFailedOutcome } from './commit-request.js';
+import { blame, toLostRun } from './crash-outcomes.js';
 import type { PartContext } from './part-context.js';
+import type { PartSink } from './part-sink.js';
 
 export interface FileServices {
   readonly fileSpool: FileSpool;
@@ -21,12 +22,12 @@ export class PartFiles {
   constructor(
     private readonly services: FileServices,
     private readonly context: PartContext,
-    private readonly output: Output,
+    private readonly sink: PartSink,
   ) {}
 
   /**
    * Adds the list of the files to the output of the part. Returns `commit`, or a commit that reports why the files cannot be returned.
-   * `left` is a file that the worker has found outside of the output folder.
+   * `left` is a file that the worker has found outside of the output folder. The caller must keep the folder of a worker that exits.
    * @throws the errors of {@link FileSpool.collect}, except OutputFilesError.
    */
   async complete(commit: Commit, worker: PooledWorker, left: string | undefined): Promise<Commit> {
@@ -52,36 +53,37 @@ export class PartFiles {
     };
     try {
       const collecting = this.services.fileSpool.collect(this.context.assignment, source, this.context.signal);
-      const rows = await waitUnlessStopped(this.context.signal, collecting);
-      // The folder is deleted as soon as the worker exits, so the list may be incomplete.
-      if (!worker.alive) throw this.#createExitError(worker, commit);
-      this.output.addRows(rows);
+      this.sink.output.addRows(await waitUnlessStopped(this.context.signal, collecting));
       return commit;
     } catch (error) {
       if (!(error instanceof OutputFilesError)) throw error;
       // The files are deleted with the worker.
       worker.loaded = false;
-      return this.#toFailedCommit(error, commit.request.busyMs);
+      const failed = this.#toFailedCommit(commit, error, worker);
+      return failed.keepsOutput ? this.#store(failed, worker) : failed;
     }
   }
 
-  /** Only the item that wrote the files fails. All others run again, because one row of output can contain the results of several items. */
-  #toFailedCommit({ item, message }: OutputFilesError, busyMs: number): Commit {
-    const { context } = this;
-    const { from, to, kind } = context.assignment;
-    const failure = addOrigin(context, { code: 'ITEM_LIMIT' as const, message, annotations: [annotateItem(item)] });
-    const outcome =
-      kind === 'map' ? toCrashOutcome({ from, to }, from, item, failure) : toFailedOutcome(context, failure);
-    return createCommit(context, outcome, busyMs);
-  }
-
-  #createExitError({ exceeded }: PooledWorker, { request }: Commit): OutputFilesError {
-    const { kind, from } = this.context.assignment;
-    const item = exceeded?.item ?? (request.done.at(-1)?.to ?? from + 1) - 1;
-    const reason = exceeded
-      ? this.context.run.bounds.words[exceeded.limit].message
-      : 'the worker ended before its files were stored';
-    return new OutputFilesError(`${kind === 'map' ? nameItem(item) : kind}: ${reason}`, item);
+  /** The item that wrote the files fails. The others lose their results too if they share rows of output with it. */
+  #toFailedCommit({ request }: Commit, { item, message }: OutputFilesError, worker: PooledWorker): Commit {
+    const { context, sink } = this;
+    const { done, failures, unfinished, kept, busyMs } = request;
+    const failure: Failure = { code: 'ITEM_LIMIT', message, annotations: [annotateItem(item)] };
+    if (context.assignment.kind !== 'map') return createCommit(context, toFailedOutcome(context, failure), busyMs);
+    if (sink.separatesItems && failures.length < limits.failuresPerCommitMax) {
+      const more = [...failures, { ...addOrigin(context, failure), item }].sort((a, b) => a.item - b.item);
+      const others = done.flatMap((range) => excludeItems(range, [item]));
+      return createCommit(context, { done: others, failures: more, unfinished, kept }, busyMs);
+    }
+    const run = toLostRun(context, kept?.to ?? worker.runtime.readBegunEnd());
+    return createCommit(
+      context,
+      toCrashOutcome(
+        run,
+        blame(context, item, () => failure),
+      ),
+      busyMs,
+    );
   }
 
   #note(path: string, reason: DiscardReason): void {

@@ -72,6 +72,7 @@ export class PartInput implements PartItems {
   async openWork(
     worker: PooledWorker,
     hooks: WorkerHooks | undefined,
+    mayHaveEffects: boolean,
     enter: (phase: AttemptPhase) => void,
   ): Promise<Work> {
     const { spec, assignment, signal } = this;
@@ -80,6 +81,7 @@ export class PartInput implements PartItems {
     const pages = await this.#openPages(worker, hooks);
     return toWork(spec, assignment, {
       journal: await hooks?.handOver?.(worker),
+      mayHaveEffects,
       store,
       signal,
       pages: watchFirstPage(pages, (isRead) => enter(isRead ? 'run' : 'fetch')),

@@ -2,7 +2,7 @@ import { type Assignment, findTimeSlice } from '@das/contracts';
 import { type Commit, type CommitResult, blockedMs, findKeptAttempt } from '@das/executor-core';
 import type { Cancel, Clock } from '@das/kernel';
 import { StoppedError } from '@das/store-client';
-import type { PooledWorker, RunResult, RuntimeWorker, WorkSink } from '@das/workers';
+import type { PooledWorker, RunResult, RuntimeWorker, WorkSink, WorkerPosition } from '@das/workers';
 import { toRecallCommit } from './part-commits.js';
 import type { PartResults } from './part-results.js';
 import type { PartSink } from './part-sink.js';
@@ -44,10 +44,12 @@ export class PartRecall {
     const { context, beganMs } = this.current;
     // The locks of an attempt end with its commit, although the item that holds them would continue.
     if (this.#dividing !== undefined || context.locks.isUsed) return;
+    if (this.current.sink.next === context.assignment.from && blockage.begunUpTo >= context.assignment.to) return;
+    worker.runtime.haltPart();
     const sinceMs = Math.max(beganMs, blockage.sinceMs);
     const commit = toRecallCommit(
       this.current,
-      blockage.begunUpTo,
+      findStartedEnd(worker.runtime.readPosition()),
       sinceMs - beganMs,
       this.clock.monotonic() - beganMs,
     );
@@ -89,10 +91,12 @@ export class PartRecall {
   }
 }
 
+const findStartedEnd = ({ item = 0, startedUpTo = item + 1 }: WorkerPosition): number => startedUpTo;
+
 /** Returns the interval of the checks of a time slice (ms). With 500 ms, they share their wake-ups with the heartbeats. */
 const chooseCheckMs = (runMs: number): number => (runMs > 2_000 ? 500 : 100);
 
-/** A worker whose time slice has ended, and which has not moved for {@link blockedMs}. It starts no further item of its part. */
+/** A worker whose time slice has ended, and which has not moved for {@link blockedMs}. */
 export interface BlockedWorker {
   /** The end of the items that the worker has begun. */
   readonly begunUpTo: number;
@@ -126,6 +130,6 @@ export function watchSlice(
     if (mayStart || item !== last?.item || startedUpTo !== last.startedUpTo) sinceMs = nowMs;
     last = position;
     if (nowMs >= sliceEndMs && nowMs - sinceMs >= blockedMs)
-      onBlocked({ begunUpTo: startedUpTo ?? item + 1, sinceMs: sinceMs - checkMs });
+      onBlocked({ begunUpTo: findStartedEnd(position), sinceMs: sinceMs - checkMs });
   });
 }

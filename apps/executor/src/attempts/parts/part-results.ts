@@ -79,7 +79,7 @@ export class PartResults implements ReportedResults {
 
   /** Adds the files of the finished items to the output, see {@link PartFiles.complete}. */
   addFiles(commit: Commit, worker: PooledWorker, left?: string): Promise<Commit> {
-    return new PartFiles(this.services, this.context, this.sink.output).complete(commit, worker, left);
+    return new PartFiles(this.services, this.context, this.sink).complete(commit, worker, left);
   }
 
   get failures(): readonly ItemFailure[] {
@@ -106,8 +106,11 @@ export class PartResults implements ReportedResults {
       items,
       traceparent: createAttemptTraceparent(spec.traceparent, assignment),
     };
+    // The store itself ignores the staged rows of an item that has failed after its result.
+    const failed = new Set(request.failures.map(({ item }) => item));
+    const isKept = ({ row }: FilledRow): boolean => !failed.has(row.from);
     const read = (): PendingCommit => {
-      const left = keepsOutput ? output.getUnstagedRows() : [];
+      const left = keepsOutput ? output.getUnstagedRows().filter(isKept) : [];
       return { ...head, rows: left.map(({ row }) => row), raw: left.flatMap(({ chunks }) => chunks) };
     };
     const staging = Promise.resolve(keepsOutput ? output.finish() : undefined).finally(() => logged);

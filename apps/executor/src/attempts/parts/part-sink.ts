@@ -49,6 +49,8 @@ export class PartSink implements WorkSink {
   readonly failures: ItemFailure[] = [];
   /** The first item whose result has not been received. */
   next: number;
+  /** True if each result has a row of its own, so that an item whose files cannot be stored does not take the others with it. */
+  readonly separatesItems: boolean;
   readonly #rows: MapRows | PairRows | StepRows;
   /** True while the worker has reported an item whose result or failure is not recorded yet. */
   #isExplaining = false;
@@ -63,6 +65,8 @@ export class PartSink implements WorkSink {
     this.next = context.assignment.from;
     this.limit = new OutputLimit(run.bounds.stepOutputBytes, () => run.stopper.stop('stepOutput'));
     this.#rows = createRows(context);
+    this.separatesItems =
+      context.spec.options.outputFiles === true && this.#rows instanceof MapRows && context.mayHaveEffects();
     this.output = new Output(this.#rows, toAttemptRef(context), runId, targets.store, targets.outputBudget, signal);
   }
 
@@ -79,7 +83,8 @@ export class PartSink implements WorkSink {
     if (!(this.#rows instanceof MapRows)) throw new TypeError('results of a part that has none');
     if (this.next + items > this.context.assignment.to) return rejectSurplus();
     if (items === 0) return;
-    this.#rows.add(items, lines);
+    if (this.separatesItems) this.#rows.addSeparately(lines);
+    else this.#rows.add(items, lines);
     this.#advance(this.next + items);
     return this.output.takeRows();
   }
@@ -145,7 +150,7 @@ export class PartSink implements WorkSink {
   #describe(item: number, failure: ScriptFailure): ItemFailure {
     if (this.context.run.stopper.abortedItems.has(item))
       return { ...addOrigin(this.context, createAbortFailure(item)), item };
-    const { retry } = failure;
+    const { retry, pieces } = failure;
     const timeout =
       failure.code === 'ITEM_TIMEOUT' && createTimeoutFailure('map', item, this.context.spec.options.timeoutMs ?? 0);
     // The worker begins the message of an exceeded limit with the item.
@@ -154,6 +159,7 @@ export class PartSink implements WorkSink {
       ...addOrigin(this.context, { ...createScriptFailure(failure), ...subject, ...timeout }),
       item,
       ...(retry !== undefined && { retry }),
+      ...(pieces !== undefined && { pieces }),
     };
     return failure.isExhausted === true ? withNewWorkerRetry(this.context, described) : described;
   }

@@ -4,7 +4,6 @@ import {
   type BlockHead,
   type JobSpec,
   calculateStartGapMs,
-  limits,
   startLimits,
   listBlocks,
   findTimeSlice,
@@ -22,6 +21,7 @@ interface Inputs {
   /** The standard input of a command that runs once. */
   readonly stdin?: Pages | undefined;
   readonly journal?: WorkerJournal | undefined;
+  readonly mayHaveEffects?: boolean;
 }
 
 /** Converts an assignment to work for a worker, including the source of its input. */
@@ -33,6 +33,8 @@ export function toWork(spec: JobSpec, part: Assignment, inputs: Inputs): Work {
     part: part.part,
     // A failed item is retried as a new part, and the attempts of the new part start at 1 again. `tries` counts the earlier parts.
     attempt: part.tries + part.attempt,
+    // The items of a job that continues another one may have run in that job.
+    isRepeat: part.isRepeat ?? (spec.retry !== undefined || spec.options.resume === true || undefined),
     range: { from: part.from, to: part.to },
     traceparent: inputs.traceparent,
   };
@@ -45,6 +47,7 @@ export function toWork(spec: JobSpec, part: Assignment, inputs: Inputs): Work {
         buckets: reduce ? spec.options.buckets : 0,
         items: toItems(spec, inputs.pages),
         runMs: findTimeSlice(part)?.runMs,
+        mayHaveEffects: inputs.mayHaveEffects,
         overlap: toOverlap(spec.options),
         journal: inputs.journal,
         jobSlot: part.jobSlot && (part.jobSlot - 1) * (spec.options.itemsPerSlot ?? 1) + 1,
@@ -86,7 +89,6 @@ function toOverlap({ itemsPerSlot = 1, timeoutMs, limits: own }: JobSpec['option
   return {
     runningMax: itemsPerSlot,
     startedMax,
-    failuresMax: limits.failuresPerCommitMax,
     timeoutMs,
     wallMs: own?.wallMs,
   };

@@ -1,4 +1,5 @@
-import type { LimitKind, PooledWorker, RunResult, RuntimeWorker, Work } from '@das/workers';
+import type { LimitKind, PooledWorker, RunResult, RuntimeWorker, Work, WorkerPosition } from '@das/workers';
+import type { Interruption } from '@das/executor-core';
 import type { Cancel, Clock } from '@das/kernel';
 
 /** The reason why the executor stopped a worker. */
@@ -32,9 +33,10 @@ export class WorkerStopper {
     return this.#reason ?? this.#worker?.exceeded?.limit;
   }
 
-  /** The item that has exceeded a limit, if it is known. The worker can be at a later item when it ends. */
-  get item(): number | undefined {
-    return this.#item ?? this.#worker?.exceeded?.item;
+  /** Returns the item that has ended the worker. An item that has exceeded a limit can lie before the last position. */
+  findSuspect({ item, startedUpTo }: WorkerPosition): Interruption['suspect'] {
+    const known = this.#item ?? this.#worker?.exceeded?.item;
+    return known ?? (startedUpTo === undefined ? item : 'any');
   }
 
   /** Sets the worker that runs the attempt. */

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { remoteUseSchema, nodeFitSchema, pinSchema } from '../values/remote/stored-fit.js';
 import { count, jobIdSchema, nodeIdSchema, partIdSchema } from '../values/ids.js';
+import { repeatCauseSchema } from '../values/repeats.js';
 import { nodeIdentity } from '../values/node-identity.js';
 import {
   failureSchema,
@@ -39,6 +40,9 @@ const endedAttemptSchema = attemptRefSchema.extend({
   isReturn: z.boolean().optional().describe('the end counts as a return of the part'),
   slot: count('slot of the attempt').optional(),
   end: z.literal('nodeLost').optional().describe('its node became unavailable. Omitted if the node returned it'),
+  repeat: repeatCauseSchema
+    .optional()
+    .describe('set if the attempt may have had effects, so that the next one repeats them'),
   pin: pinSchema.optional().describe('replaces the pin of the part'),
 });
 export type EndedAttempt = z.infer<typeof endedAttemptSchema>;
@@ -59,6 +63,9 @@ export const savePlan = defineOperation(
         attemptRefSchema.extend({
           node: nodeIdSchema,
           isSpeculative: z.boolean().optional(),
+          repeat: repeatCauseSchema
+            .optional()
+            .describe('the status of the job counts the items of the part under this cause'),
           remoteUse: remoteUseSchema.optional(),
         }),
       )

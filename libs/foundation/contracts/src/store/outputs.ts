@@ -123,7 +123,7 @@ export const keepResults = defineOperation(
 export const retryDirectiveSchema = z
   .union([z.literal([false, 'memory', 'newWorker']), z.int().min(0).max(limits.retryAfterMsMax)])
   .describe(
-    'false: the item is not tried again; a number: pause before the next try (ms); memory: it needs more slots, because it was stopped for memory; newWorker: it runs once more although it has no retry left, because an earlier job of its worker may be the cause',
+    'false: the item is not tried again; a number: pause before the next try (ms); memory: it needs more slots, because it was stopped for memory; newWorker: it runs once more although it has no retry left, because it had no effect and an earlier job of its worker may be the cause',
   );
 
 const commitNumber = count('position of a commit among the commits of its job that store results of items, from 1');
@@ -132,14 +132,31 @@ const itemFailureSchema = failureSchema.extend({
   item: count('number of the item'),
   retry: retryDirectiveSchema.optional(),
   output: itemOutputSchema.optional().describe('for a command; it is stored only if the item is not tried again'),
+  pieces: z
+    .string()
+    .max(limits.piecesCharsMax)
+    .optional()
+    .describe(
+      'the steps that the item had recorded when its worker died, in Base64; the client of an open job gets them',
+    ),
 });
 export type ItemFailure = z.infer<typeof itemFailureSchema>;
+
+const unfinishedRangeSchema = rangeSchema.extend({
+  begun: z
+    .enum(['failed', 'lost'])
+    .optional()
+    .describe(
+      'set if the items have begun, and may have had effects. failed: they use up a retry, like the items in `failures`; lost: their node or their job stops',
+    ),
+});
+export type UnfinishedRange = z.infer<typeof unfinishedRangeSchema>;
 
 /** The fields of a commit that do not depend on its attempt. */
 export const partOutcomeSchema = z.object({
   done: z.array(rangeSchema).max(1000),
   failures: z.array(itemFailureSchema).max(limits.failuresPerCommitMax),
-  unfinished: z.array(rangeSchema).max(1000),
+  unfinished: z.array(unfinishedRangeSchema).max(1000),
   /** Set if the whole part failed and must not be retried, e.g. because the script cannot be imported. */
   fatal: failureSchema.optional(),
   /** Total number of items of the job. Set only in the commit of `split`, which also seals the job. */
@@ -166,6 +183,10 @@ export const commitPart = defineOperation(
     timing: attemptTimingSchema.optional(),
     hasHosts: z.boolean().optional().describe('the job names hosts, so it has node statistics even in a sandbox'),
     usesLocks: z.boolean().optional().describe('the script has requested a lock, so only a live attempt may commit'),
+    mayHaveEffects: z
+      .boolean()
+      .optional()
+      .describe('the failed items may have had effects, so their retries count as repeats'),
     pinsRest: z
       .boolean()
       .optional()

@@ -106,6 +106,8 @@ export const limits = {
   fullFailuresMax: 20,
   /** Maximum number of failures in a commit: `fullFailuresMax`, and the items that still ran at that time. */
   failuresPerCommitMax: 220,
+  /** Maximum length of the steps that a failure keeps of an interrupted item. A chunk of the Python client records 256 KiB and a little more. */
+  piecesCharsMax: 400 * 1024,
   /**
    * Maximum length of items or results that a message about them includes (characters). The receiver then need not read them from the
    * store.

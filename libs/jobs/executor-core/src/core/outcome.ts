@@ -3,6 +3,7 @@ import {
   type Failure,
   type ItemFailure,
   type Range,
+  type UnfinishedRange,
   formatPartId,
   inDoubtFailure,
   limits,
@@ -16,7 +17,7 @@ import type { CommitResult } from './commit.js';
 export interface PartOutcome {
   readonly done: readonly Range[];
   readonly failures: readonly ItemFailure[];
-  readonly unfinished: readonly Range[];
+  readonly unfinished: readonly UnfinishedRange[];
   /** The items that the worker continues after the commit. */
   readonly kept?: Range;
 }
@@ -36,46 +37,30 @@ export function toPartOutcome(range: Range, receivedUpTo: number, failures: read
   };
 }
 
-/**
- * Returns the outcome of a part whose worker crashed. Received results are kept, the item that was running fails, and all other items are
- * unfinished. `currentItem` is read from the memory of the worker and can be invalid. In that case, the first item without a result fails.
- */
-export function toCrashOutcome(
-  range: Range,
-  receivedUpTo: number,
-  currentItem: number | undefined,
-  reason: Failure,
-  failures: readonly ItemFailure[] = [],
-): PartOutcome {
-  const received = toPartOutcome(range, receivedUpTo, failures);
-  const open = { from: receivedUpTo, to: range.to };
-  // If the list of failures is full, the current item remains unfinished and will run again.
-  if (open.from === open.to || failures.length >= limits.failuresPerCommitMax) return received;
-  const suspect = currentItem !== undefined && isInside(open, currentItem) ? currentItem : open.from;
-  return {
-    ...received,
-    failures: [...failures, { ...reason, item: suspect }],
-    unfinished: excludeItems(open, [suspect]),
-  };
+/** Returns a range for each of the first {@link startedItemsMax} items, so that each runs alone. The other items stay together. */
+export function divideIntoItems(ranges: readonly Range[]): Range[] {
+  const alone: Range[] = [];
+  for (const { from, to } of ranges) {
+    const end = Math.min(to, from + Math.max(0, startedItemsMax - alone.length));
+    for (let item = from; item < end; item += 1) alone.push({ from: item, to: item + 1 });
+    alone.push(...toRanges({ from: end, to }));
+  }
+  return alone;
 }
 
-/**
- * Returns the outcome of a part whose worker crashed while it ran several items. None of them fails, because the cause is unknown. Each
- * becomes a part of its own, in which another crash shows the cause.
- */
+/** Returns the outcome of a part that has failed for an unknown one of the `running` items, none of which has had an effect. */
 export function toSharedCrashOutcome(
   range: Range,
   keptUpTo: number,
   running: Range,
   failures: readonly ItemFailure[],
 ): PartOutcome {
-  const alone = Array.from({ length: running.to - running.from }, (_, i) => ({
-    from: running.from + i,
-    to: running.from + i + 1,
-  }));
   const before = toRanges({ from: keptUpTo, to: running.from });
   const after = toRanges({ from: running.to, to: range.to });
-  return { ...toPartOutcome(range, keptUpTo, failures), unfinished: [...before, ...alone, ...after] };
+  return {
+    ...toPartOutcome(range, keptUpTo, failures),
+    unfinished: [...before, ...divideIntoItems([running]), ...after],
+  };
 }
 
 /** Returns the outcome of a part that runs no item, because these ascending items must not start. The others become new parts. */
@@ -142,10 +127,10 @@ const isInside = ({ from, to }: Range, item: number): boolean => item >= from &&
 const toRanges = (range: Range): Range[] => (range.from < range.to ? [range] : []);
 
 /** Returns the ranges that remain without the given items. The items must be sorted. */
-function excludeItems(range: Range, items: readonly number[]): Range[] {
+export function excludeItems(range: Range, items: readonly number[]): Range[] {
   const pieces: Range[] = [];
   let from = range.from;
-  for (const item of items) {
+  for (const item of items.filter((one) => isInside(range, one))) {
     pieces.push(...toRanges({ from, to: item }));
     from = item + 1;
   }
@@ -156,27 +141,9 @@ function excludeItems(range: Range, items: readonly number[]): Range[] {
 export const countDoneItems = (outcome: PartOutcome): number =>
   outcome.done.reduce((sum, { from, to }) => sum + to - from, 0);
 
-/** Prevents the retry of a failed item, unless its worker has crashed or more memory may help. */
-export const retryOnlyCrash = (failure: ItemFailure): ItemFailure =>
-  failure.code === 'ITEM_CRASHED' || failure.retry === 'memory' ? failure : { ...failure, retry: false };
-
-/** The code with which a worker reports an item that it has given up for a stop, so that it can report the later ones. */
-const interruptedCode = 'ITEM_INTERRUPTED';
-
-/** Returns the outcome of a part that was stopped. Its interrupted items have not failed, but are unfinished. */
-export function toStoppedOutcome(range: Range, receivedUpTo: number, failures: readonly ItemFailure[]): PartOutcome {
-  const { done, unfinished } = toPartOutcome(range, receivedUpTo, failures);
-  const interrupted = failures.filter(({ code }) => code === interruptedCode);
-  return {
-    done,
-    failures: failures.filter(({ code }) => code !== interruptedCode),
-    unfinished: [...interrupted.map(({ item }) => ({ from: item, to: item + 1 })), ...unfinished],
-  };
-}
-
 /*
- * Recall divides a running part that an item blocks after its time slice. The worker starts no item after the slice. So the executor can
- * commit the finished items and return the others, while the worker continues the items that it has begun.
+ * Recall divides a running part that an item blocks after its time slice. The executor halts the part, so that no further item
+ * starts. It can then commit the finished items and return the others, while the worker continues the items that it has begun.
  */
 
 /** Time for which an item must have blocked its part before the part is divided (ms). A shorter wait is not worth another commit. */
@@ -198,11 +165,24 @@ export function toRecallOutcome(range: Range, kept: Range, failures: readonly It
 export function findKeptAttempt(divided: Assignment, { commit, reply }: CommitResult): Assignment | undefined {
   const { kept, node } = commit.request;
   if (kept === undefined || divided.kind !== 'map') return undefined;
-  const { job, generation, kind, tries, items, slots, isExtra, gpus, jobSlot, mayEndJob } = divided;
+  const { job, generation, kind, tries, isRepeat, items, slots, isExtra, gpus, jobSlot, mayEndJob } = divided;
   const occupied = { slots, ...(isExtra === true && { isExtra }), gpus, jobSlot };
   const timeSlice = divided.isSpeculative === true ? undefined : divided.timeSlice;
   const part = formatPartId(kind, kept.from, kept.to, tries);
   const live = reply.children.find((child) => child.part === part)?.live ?? [];
   if (!live.some((one) => one.attempt === 1 && one.node === node)) return undefined;
-  return { job, generation, part, attempt: 1, kind, ...kept, tries, items, ...occupied, mayEndJob, timeSlice };
+  return {
+    job,
+    generation,
+    part,
+    attempt: 1,
+    kind,
+    ...kept,
+    tries,
+    isRepeat,
+    items,
+    ...occupied,
+    mayEndJob,
+    timeSlice,
+  };
 }

@@ -72,6 +72,15 @@ abstract class ItemRows extends Rows {
 export class MapRows extends ItemRows {
   readonly #open = new OpenRow();
 
+  /** Adds the results of the next items, each in a row of its own. So each item can still fail later. */
+  addSeparately(lines: Uint8Array): void {
+    for (let from = 0, to; from < lines.length; from = to) {
+      to = lines.indexOf(0x0a, from) + 1 || lines.length;
+      this.add(1, lines.subarray(from, to));
+      this.cut();
+    }
+  }
+
   /** Adds the results of the next `items` items. */
   add(items: number, lines: Uint8Array): void {
     if (!this.#open.canAdd(lines)) this.cut();

@@ -3,6 +3,8 @@ import {
   type Failure,
   type ItemFailure,
   type Range,
+  type UnfinishedRange,
+  mayRunAgain,
   formatPartId,
   isJobEnded,
   phaseIndex,
@@ -268,8 +270,10 @@ type FinalFailure = Failure & { readonly item: number };
  * Returns whether a failed item is tried again. A script can prevent the retry with `das.Fail`. A shared worker can cause one further try,
  * and no more (ADR 7).
  */
-const isRetried = (job: JobFacts, part: StoredPart, { retry }: ItemFailure): boolean =>
-  part.tries < job.retries + (retry === 'newWorker' ? 1 : 0) && retry !== false;
+function isRetried({ retries }: JobFacts, { tries }: StoredPart, { retry }: ItemFailure): boolean {
+  const isHarmless = retry === 'newWorker' && tries === retries;
+  return retry !== false && mayRunAgain({ mayHaveEffects: !isHarmless, isRequested: tries < retries });
+}
 
 function listFinalFailures(job: JobFacts, part: StoredPart, request: CommitRequest): FinalFailure[] {
   const final = request.failures.filter((failure) => !isRetried(job, part, failure));
@@ -277,7 +281,7 @@ function listFinalFailures(job: JobFacts, part: StoredPart, request: CommitReque
 }
 
 /** The output of an item belongs only in its error line. Parts and messages to the leader must stay small. */
-const toFailure = ({ retry: _, output: __, ...failure }: ItemFailure): FinalFailure => failure;
+const toFailure = ({ retry: _, output: __, pieces: ___, ...failure }: ItemFailure): FinalFailure => failure;
 
 function createChildren(job: JobFacts, part: StoredPart, request: CommitRequest, now: number): StoredPart[] {
   const again = request.failures.filter((failure) => isRetried(job, part, failure));
@@ -290,17 +294,31 @@ function createChildren(job: JobFacts, part: StoredPart, request: CommitRequest,
         ...child,
         ...(pauseMs > 0 && { notBefore: now + pauseMs }),
         ...(retry === 'memory' && { needsMemory: true }),
+        ...inheritRepeat(part, request.mayHaveEffects === true ? 'retry' : undefined),
       };
     }),
-    ...request.unfinished.map((range) => createRest(part, request, range)),
+    ...request.unfinished.map((range) =>
+      range.begun === 'failed' ? createFailedRest(job, part, request, range) : createRest(part, request, range),
+    ),
   ];
 }
 
 /** Creates a part for items that the attempt has not finished. */
-const createRest = (part: StoredPart, request: CommitRequest, range: Range): StoredPart => ({
+const createRest = (part: StoredPart, request: CommitRequest, range: UnfinishedRange): StoredPart => ({
   ...createPart(part.kind, range.from, range.to, part.tries),
   ...inheritWorkspaceFields(part, request, range),
+  ...inheritRepeat(part, range.begun === 'lost' ? 'lost' : undefined),
 });
+
+/** Creates a part for failed items that did not fit into the commit. Without a retry left, an executor fails them without a run. */
+const createFailedRest = (job: JobFacts, part: StoredPart, request: CommitRequest, range: Range): StoredPart => ({
+  ...createPart(part.kind, range.from, range.to, part.tries + 1),
+  ...inheritWorkspaceFields(part, request, range),
+  ...(part.tries < job.retries && { repeat: 'retry' }),
+});
+
+const inheritRepeat = (part: StoredPart, own: StoredPart['repeat'], repeat = own ?? part.repeat) =>
+  repeat && { repeat };
 
 /**
  * The client of an open job throws the error in its program, so it also gets the traceback and the exceeded limit. People read the lines
@@ -308,10 +326,12 @@ const createRest = (part: StoredPart, request: CommitRequest, range: Range): Sto
  */
 function toErrorLine(
   { openInput }: JobFacts,
-  { item, code, message, output, traceback, limit, annotations }: ItemFailure,
+  { item, code, message, output, traceback, limit, annotations, pieces }: ItemFailure,
 ): ErrorLine {
   const options = annotations?.filter((one) => one.code === 'option') ?? [];
-  const details = openInput ? { traceback, limit, annotations } : options.length > 0 && { annotations: options };
+  const details = openInput
+    ? { traceback, limit, annotations, pieces }
+    : options.length > 0 && { annotations: options };
   const error = { code, message, item, output, ...details };
   return { item, text: `${JSON.stringify({ $error: error })}\n` };
 }

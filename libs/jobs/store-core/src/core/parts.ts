@@ -9,6 +9,7 @@ import {
   type OpenPart,
   type PartKind,
   type PartState,
+  type RepeatCause,
   formatPartId,
   mayOverlap,
   benignEndReasons,
@@ -56,11 +57,12 @@ export interface StoredPart {
   readonly to: number;
   readonly tries: number;
   readonly avoid?: NodeId | undefined;
-  /** End of the pause before a retry (clock of the store, ms). Only open parts keep this field and the next five. */
+  /** End of the pause before a retry (clock of the store, ms). Only open parts keep this field and the next six. */
   readonly notBefore?: number | undefined;
   readonly needsMemory?: boolean | undefined;
   readonly returns?: number | undefined;
   readonly hadSpeculativeAttempt?: boolean | undefined;
+  readonly repeat?: RepeatCause | undefined;
   readonly pin?: OpenPart['pin'];
   readonly remoteUse?: OpenPart['remoteUse'];
   readonly state: PartState | 'replaced';
@@ -154,6 +156,7 @@ export function toOpenPart(part: StoredPart, now = Number.POSITIVE_INFINITY): Op
     needsMemory,
     returns = 0,
     hadSpeculativeAttempt,
+    repeat,
     pin,
     remoteUse,
   } = part;
@@ -165,6 +168,7 @@ export function toOpenPart(part: StoredPart, now = Number.POSITIVE_INFINITY): Op
     ...(needsMemory === true && { needsMemory }),
     ...(returns > 0 && { returns }),
     ...(hadSpeculativeAttempt === true && { hadSpeculativeAttempt }),
+    ...(repeat && { repeat }),
     ...(pin && { pin }),
     ...(remoteUse && { remoteUse }),
     ...(last?.end === 'nodeLost' && mayOverlap(kind) && { lostOn: last.node }),

@@ -1,5 +1,6 @@
 import {
   type NewPart,
+  type RepeatCause,
   type ReplyOf,
   type RequestOf,
   type savePlan,
@@ -22,7 +23,13 @@ export interface SaveInput {
   readonly now: number;
 }
 
+/** Items that an attempt starts again, after a run that may have had effects. */
+export interface StoredRepeat extends Pick<StoredPart, 'kind' | 'from' | 'to'> {
+  readonly cause: RepeatCause;
+}
+
 export interface SaveDecision {
+  readonly repeats: readonly StoredRepeat[];
   readonly inserted: readonly StoredPart[];
   readonly updated: readonly StoredPart[];
   readonly cut: number;
@@ -42,7 +49,7 @@ export function decideSave(input: SaveInput): SaveDecision {
     acts.filter((act) => act.job === id && act.generation === job?.generation);
   const named = [...request.parts, ...request.cuts, ...request.attempts, ...request.ended].filter((a) => a.job === id);
   if (!job || isJobEnded(job.state) || job.state === 'submitted')
-    return { inserted: [], updated: [], cut: job?.cut ?? 0, stale: named.length > 0, refused: [] };
+    return { repeats: [], inserted: [], updated: [], cut: job?.cut ?? 0, stale: named.length > 0, refused: [] };
   const made = acceptParts(
     input,
     job,
@@ -59,13 +66,18 @@ export function decideSave(input: SaveInput): SaveDecision {
     if (part === 'stale' && !stale) refused.add(name);
     if (typeof part !== 'string') parts.set(part.part, part);
   };
-  for (const act of filterActs(request.attempts))
-    step(act.part, startAttempt(findPart(act.part), act, request.leaderRef.term, input.now));
+  const repeats: StoredRepeat[] = [];
+  for (const act of filterActs(request.attempts)) {
+    const started = startAttempt(findPart(act.part), act, request.leaderRef.term, input.now);
+    step(act.part, started);
+    if (typeof started !== 'string' && act.repeat !== undefined)
+      repeats.push({ kind: started.kind, from: started.from, to: started.to, cause: act.repeat });
+  }
   for (const act of filterActs(request.ended)) step(act.part, endAttempt(findPart(act.part), act, input.now));
   const fresh = new Set(made.parts.map(({ part }) => part));
   const inserted = [...parts.values()].filter(({ part }) => fresh.has(part));
   const updated = [...parts.values()].filter(({ part }) => !fresh.has(part));
-  return { inserted, updated, cut: made.cut, stale, refused: [...refused] };
+  return { repeats, inserted, updated, cut: made.cut, stale, refused: [...refused] };
 }
 
 /** Accepts new `map` parts only if they continue after the last existing part, without gaps, up to the item `cut`. */
@@ -105,11 +117,14 @@ function startAttempt(
 ): StoredPart | 'stale' | 'same' {
   if (!part || !isPartOpen(part)) return 'stale';
   const known = part.attempts.find(({ attempt }) => attempt === act.attempt);
-  if (known) return known.state === 'live' && known.node === act.node ? 'same' : 'stale';
+  if (known && (known.state !== 'live' || known.node !== act.node)) return 'stale';
+  const { repeat = part.repeat } = act;
+  // The leader saves an attempt again if its node has restarted, and so runs it a second time.
+  if (known) return act.repeat === undefined ? 'same' : { ...part, repeat };
   if (act.attempt <= getLastAttempt(part)) return 'stale';
   const attempt = { attempt: act.attempt, node: act.node, term, state: 'live' as const, startedAt: now };
   return withAttempts(
-    { ...part, remoteUse: act.remoteUse, ...(act.isSpeculative === true && { hadSpeculativeAttempt: true }) },
+    { ...part, repeat, remoteUse: act.remoteUse, ...(act.isSpeculative === true && { hadSpeculativeAttempt: true }) },
     [...part.attempts, attempt],
   );
 }
@@ -124,13 +139,13 @@ function endAttempt(
   const wasAdopted = known?.end === 'nodeLost' && act.end === undefined && part !== undefined && isPartOpen(part);
   if (known?.state === 'ended' && !wasAdopted) return 'same';
   if (!part || !isPartOpen(part) || !known) return 'stale';
-  const { reason, slot, end, pin = part.pin } = act;
+  const { reason, slot, end, pin = part.pin, repeat = part.repeat } = act;
   const ended = { ...known, state: 'ended' as const, reason, endedAt: now, slot, end };
   const returns = (part.returns ?? 0) + (act.isReturn === true ? 1 : 0);
   // A speculative attempt that gave its slot to other work can be repeated.
   const hadSpeculativeAttempt = part.hadSpeculativeAttempt === true && reason !== benignEndReasons.displaced;
   return withAttempts(
-    { ...part, returns, hadSpeculativeAttempt, pin },
+    { ...part, returns, hadSpeculativeAttempt, pin, repeat },
     part.attempts.map((a) => (a === known ? ended : a)),
   );
 }

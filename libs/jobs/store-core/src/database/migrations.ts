@@ -7,6 +7,7 @@ import { jobMetrics } from './migrations/job-metrics.js';
 import { logOnlyJobs } from './migrations/log-only-jobs.js';
 import { manyJobs } from './migrations/many-jobs.js';
 import { readableSchema } from './migrations/readable-schema.js';
+import { repeats } from './migrations/repeats.js';
 
 /** Migrations in order. Each runs once per database. Never change a released migration; append a new one. */
 export const migrations: readonly Migration[] = [
@@ -20,6 +21,7 @@ export const migrations: readonly Migration[] = [
   consumerGroups,
   jobMetrics,
   manyJobs,
+  repeats,
 ];
 
 /** Returns whether the migrations that have run on a database stop before the last one of 0.3.0. A new database has run none. */

@@ -15,17 +15,19 @@ const countedSql = `counted as (insert into metric_increments (owner, name, happ
   select owner, name, finished_at, state, 1, greatest(finished_at - created_at, 0) from ended
   where not is_sample and (is_kept or open_input is null)),`;
 
-/** Raises the fences, renews the identity, and ends the open workspace jobs. Can be repeated. No node may use the database meanwhile. */
+/** Raises the fences, renews the identity, ends the open workspace jobs, and marks the other ones. Can be repeated. No node may use the database meanwhile. */
 export async function markRestored(db: pg.Client): Promise<void> {
   await raiseFences(db);
   await db.query('delete from database_identity; insert into database_identity values (gen_random_uuid())');
   const { rows } = await db.query<{ id: string; spec: string }>('select id, spec from jobs where finished_at is null');
-  for (const { id } of rows.filter(({ spec }) => hasWorkspace(spec))) await endOutdatedJob(db, id);
+  for (const { id, spec: text } of rows) {
+    // A damaged job cannot run anyway.
+    const spec = tryOr(() => JSON.parse(text) as JobSpec | null, null);
+    if (spec?.workspace !== undefined) await endOutdatedJob(db, id);
+    else if (spec)
+      await db.query('update jobs set spec = $2 where id = $1', [id, JSON.stringify({ ...spec, isRestored: true })]);
+  }
 }
-
-/** A damaged job cannot run anyway. */
-const hasWorkspace = (spec: string): boolean =>
-  tryOr(() => (JSON.parse(spec) as JobSpec).workspace !== undefined, false);
 
 /** Raises the fences of all locks above those that the cluster can have given after the backup. */
 async function raiseFences(db: pg.Client): Promise<void> {

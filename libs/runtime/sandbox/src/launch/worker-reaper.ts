@@ -88,7 +88,7 @@ export class WorkerReaper {
   #restarts = 0;
   #claims = 0;
   readonly #claimed = new Map<number, Claim>();
-  readonly #ended = new Map<number, (limitHits: LimitHits) => void>();
+  readonly #ended = new Map<number, { resolve: (limitHits: LimitHits) => void; keepsFolder: boolean }>();
   /** The pending requests. Replies arrive in the order of the requests. */
   readonly #requests: LimitRequest[] = [];
   readonly #watched = new Map<number, ReapedWorker>();
@@ -189,12 +189,15 @@ export class WorkerReaper {
     this.#send({ spare: pid });
   }
 
-  /** Stops all processes of a worker. Resolves when they have ended, with the number of times that the worker has hit its limits. */
-  end(pid: number): Promise<LimitHits> {
+  /**
+   * Stops all processes of a worker. Resolves when they have ended, with the number of times that the worker has hit its limits. With
+   * `keepsFolder`, its folder and its user ID stay until a second call.
+   */
+  end(pid: number, keepsFolder = false): Promise<LimitHits> {
     if (!this.#watched.has(pid) || this.#lost) return Promise.resolve(noLimitHits);
     return new Promise((resolve) => {
-      this.#ended.set(pid, resolve);
-      this.#send({ end: pid });
+      this.#ended.set(pid, { resolve, keepsFolder });
+      this.#send({ end: pid, keepsFolder });
     });
   }
 
@@ -254,9 +257,10 @@ export class WorkerReaper {
     }
     if ('limited' in reply) this.#limited.add(reply.limited);
     if (!('ended' in reply)) return this.#requests.shift()?.resolve(reply);
-    this.#watched.delete(reply.ended);
+    const ending = this.#ended.get(reply.ended);
+    if (ending?.keepsFolder !== true) this.#watched.delete(reply.ended);
     this.#limited.delete(reply.ended);
-    this.#ended.get(reply.ended)?.(reply);
+    ending?.resolve(reply);
     this.#ended.delete(reply.ended);
   }
 
@@ -274,14 +278,14 @@ export class WorkerReaper {
     this.#child = this.#start();
     for (const worker of this.#watched.values()) this.#send(watchLine(worker));
     for (const { message } of this.#requests) this.#send(message);
-    for (const pid of this.#ended.keys()) this.#send({ end: pid });
+    for (const [pid, { keepsFolder }] of this.#ended) this.#send({ end: pid, keepsFolder });
     for (const claim of this.#claimed.keys()) this.#send({ claim });
   }
 
   #abandon(): void {
     this.#lost = true;
     for (const { resolve } of this.#requests.splice(0)) resolve();
-    for (const resolve of this.#ended.values()) resolve(noLimitHits);
+    for (const { resolve } of this.#ended.values()) resolve(noLimitHits);
     for (const { reject } of this.#claimed.values()) reject(createNoUserIdError());
     this.#ended.clear();
     this.#claimed.clear();

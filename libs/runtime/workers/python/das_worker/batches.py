@@ -1,5 +1,5 @@
-"""Sends items as lines to a command. One process handles many items. If the process fails, the first item without a
-result runs alone in the next process. This shows whether that item caused the failure."""
+"""Sends items as lines to a command. One process handles many items. If the process fails and its items have no effects,
+the first item without a result runs alone in the next process. This shows whether that item caused the failure."""
 
 from __future__ import annotations
 
@@ -68,6 +68,11 @@ class Batches:
             return mapper.fail(NO_LINE)
         batch = Batch(mapper, 1 if self._alone else self._most)
         failure = batch.run()
+        if mapper.may_have_effects and batch.size > 1 and (failure is not None or mapper.at < batch.end):
+            # The other items that the process has got may have run, so the executor decides about them.
+            if failure is not None:
+                mapper.fail(failure)
+            raise Full
         if failure is None:
             self._alone = False
         elif batch.size == 1:
@@ -176,6 +181,8 @@ class Batch:
             raise Mismatch
         if not self._run.find_missing_program():
             self._report_lines(self.size - 1)
+        if self._mapper.may_have_effects:
+            self._mapper.flush()
 
     def _line(self, line: bytes) -> None:
         if self._rest:

@@ -48,6 +48,8 @@ class Message:
     CALL = 'C'
     OBJECT_BYTES = 'U'
     ENDED = 'X'
+    # Only in records.
+    PIECE = 'P'
 
 
 class Closed(BaseException):
@@ -146,6 +148,9 @@ class Channel:
     def send(self, kind: str, *chunks: bytes | memoryview) -> None:
         self._write([HEAD.pack(sum(map(len, chunks)), ord(kind)), *chunks])
 
+    def send_frames(self, *frames: bytes) -> None:
+        self._write([*frames])
+
     def send_json(self, kind: str, value: object) -> None:
         self.send(kind, dumps(value))
 
@@ -167,6 +172,10 @@ class Channel:
                         chunks[0] = memoryview(chunks[0])[sent:]
             except OSError:
                 raise Closed from None
+
+
+def create_frame(kind: str, *chunks: bytes) -> bytes:
+    return b''.join((HEAD.pack(sum(map(len, chunks)), ord(kind)), *chunks))
 
 
 def is_valid(permit: JsonObject) -> bool:

@@ -41,7 +41,7 @@ import os as _os
 with open(_os.path.join(_os.path.dirname(__file__), 'job.json'), encoding='utf-8') as _file:
     _job = _json.load(_file)
 params, job, context, node = _job['params'], _job['job'], _job['context'], _job['node']
-part = attempt = None
+part = attempt = is_repeat = None
 traceparent = _os.environ.get('TRACEPARENT')
 
 

@@ -9,18 +9,18 @@ from contextlib import ExitStack
 from functools import partial
 from time import monotonic
 
-from .channel import Channel, Closed, Message
+from .channel import Channel, Closed
 from .command import Command, Hopeless, failed
 from .encode import check_result
 from .failures import Limit
 from .input_copies import InputCopies
 from .item_values import BadItem
 from .items import Items, NotAResult, Refused, result_of
+from .outcomes import Outcome, to_failure, to_result, to_success
 from .output_forwarder import OutputForwarder
 from .piping import Run
 from .reporting import FLUSH_BYTES, FLUSH_S, Full, Reporter
 from .shutdown import is_terminated, wait_for_shutdown
-from .started import Outcome
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -34,6 +34,7 @@ PIECE = 64 * 1024
 TICK_MS = int(FLUSH_S * 1000)
 # Errors that fail only the item for which the command runs.
 ITEM_ERRORS = (BadItem, NotAResult, Limit, OSError)
+SKIPPED = to_success({'skipped': True})
 
 
 class CommandMapper(Reporter):
@@ -67,15 +68,6 @@ class CommandMapper(Reporter):
             return self.fail(failed(fault))
         self._add_line(line)
 
-    def _succeed(self, ending: JsonObject) -> None:
-        """Reports the success of the next item, whose output the executor already has."""
-        self.channel.send_json(Message.ITEM_SUCCEEDED, ending)
-        self._advance()
-        self.sent = self.at
-
-    def skip(self) -> None:
-        self._succeed({'skipped': True})
-
     def is_skipped(self, number: int) -> bool:
         return bisect_right(self._skipped, number) % 2 == 1
 
@@ -87,9 +79,11 @@ class CommandMapper(Reporter):
             self.flush()
 
     def fail(self, failure: JsonObject) -> None:
-        given = self.items.get(self.at)
-        text = given.text if isinstance(given, Refused) else given
-        self._fail_with(failure, text[:1000].decode('utf-8', 'replace'))
+        self.report(self.describe(self.at, failure))
+
+    def describe(self, number: int, failure: JsonObject) -> Outcome:
+        given = self.items.get(number)
+        return to_failure(number, failure, given.text if isinstance(given, Refused) else given)
 
     def refuse(self, fault: Limit) -> None:
         self.fail(failed(fault))
@@ -127,18 +121,18 @@ class CommandMapper(Reporter):
 
     def run_one_item(self, item: bytes) -> None:
         if self.is_skipped(self.at):
-            return self.skip()
+            return self.report(SKIPPED)
         if self._has_rate:
             self.channel.wait_for_start()
         finish = self.start_item(self.at, item)
         if finish is None:
             raise Full
-        finish().report()
+        self.report(finish())
         self.return_rest_after_slice()
 
     def start_item(self, number: int, item: bytes) -> Callable[[], Outcome] | None:
         """Starts the command for an item. Returns a function that waits for its end, which any thread may call. Returns
-        None if the journal does not let the item start. Raises Closed after SIGTERM."""
+        None if the journal does not let the item start. Both raise Closed after SIGTERM."""
         self.exit_if_cancelled()
         journal = self.state.journal
         if journal and not journal.start(number, item):
@@ -146,7 +140,7 @@ class CommandMapper(Reporter):
         out, cleanup = OutputForwarder(self.channel, self.command, number), ExitStack()
         try:
             if journal and (earlier := journal.find_result(number)):
-                return partial(self._finish, number, out, partial(out.replay, earlier))
+                return partial(self._finish, number, item, out, partial(out.replay, earlier))
             run = self._start(number, item, out, cleanup)
         except (*ITEM_ERRORS, Hopeless) as fault:
             cleanup.close()
@@ -154,8 +148,8 @@ class CommandMapper(Reporter):
                 journal.withdraw(number)
             if isinstance(fault, Hopeless):
                 raise
-            return partial(Outcome, partial(self.fail, failed(fault)), True)
-        return partial(self._finish, number, out, partial(self._wait, run, out, cleanup))
+            return partial(to_failure, number, failed(fault), item)
+        return partial(self._finish, number, item, out, partial(self._wait, run, out, cleanup))
 
     def _wait(self, run: Run, out: OutputForwarder, cleanup: ExitStack) -> JsonObject:
         with cleanup:
@@ -166,36 +160,32 @@ class CommandMapper(Reporter):
             return {'ending': ending}
         return {'failure': {**self.command.failure_of(run, out.tail), 'ending': ending}}
 
-    def _finish(self, number: int, out: OutputForwarder, wait: Callable[[], JsonObject]) -> Outcome:
+    def _finish(self, number: int, item: bytes, out: OutputForwarder, wait: Callable[[], JsonObject]) -> Outcome:
         try:
             result = wait()
-            outcome = self._to_outcome(result, out)
+            outcome = self._to_outcome(number, item, result, out)
         except ITEM_ERRORS as fault:
             result = {'failure': failed(fault)}
-            outcome = self._to_outcome(result, out)
+            outcome = self._to_outcome(number, item, result, out)
         output, journal = out.take_held(), self.state.journal
         # A command that a stop or the kernel has killed has not ended, but is interrupted.
         if self.state.cancelled:
-            return Outcome(self.exit_if_cancelled, True)
+            raise Closed
         failure = result.get('failure', {})
         was_killed = 'retry' in failure or is_terminated(failure.get('ending', {}))
         if journal and output is not None and not was_killed:
             journal.end(number, {**result, **output}, outcome.is_failure)
         return outcome
 
-    def _to_outcome(self, result: JsonObject, out: OutputForwarder) -> Outcome:
+    def _to_outcome(self, number: int, item: bytes, result: JsonObject, out: OutputForwarder) -> Outcome:
         """Raises NotAResult or Limit."""
         if 'failure' in result:
-            return Outcome(partial(self.fail, result['failure']), True)
+            return to_failure(number, result['failure'], item)
         if not self.command.as_json:
-            return Outcome(partial(self._succeed, result['ending']), False)
+            return to_success(result['ending'])
         line = result_of(b''.join(out.pieces), True)
         check_result(len(line))
-        return Outcome(partial(self._report_value, line), False)
-
-    def _report_value(self, line: bytes) -> None:
-        self._add_line(line)
-        self.flush()
+        return to_result(line)
 
     def _start(self, number: int, item: bytes, out: OutputForwarder, cleanup: ExitStack) -> Run:
         """Starts the command for one item. Without a placeholder such as {}, the command reads the item or its file

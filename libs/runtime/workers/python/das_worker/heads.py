@@ -41,20 +41,21 @@ CommandHead = TypedDict('CommandHead', {'codeFolder': Opt[str], 'command': Comma
     'runsItems': Opt[bool], 'strictJson': Opt[bool], 'text': str, 'umask': Opt[int],
     'variables': dict[str, Placeholder], 'words': list[list[Union[Placeholder, str]]],
     'workspace': Opt[WorkerWorkspace]})
-Overlap = TypedDict('Overlap', {'failuresMax': int, 'runningMax': int, 'startedMax': int, 'timeoutMs': Opt[float],
-    'wallMs': Opt[float]})
+Overlap = TypedDict('Overlap', {'runningMax': int, 'startedMax': int, 'timeoutMs': Opt[float], 'wallMs': Opt[float]})
 WorkerJournal = TypedDict('WorkerJournal', {'isShared': bool, 'path': str, 'replay': Opt[str], 'stopFile': str})
 MapHead = TypedDict('MapHead', {'attempt': int, 'base': Opt[int], 'buckets': int, 'context': Opt[dict[str, Any]],
-    'endsAtFailure': Opt[bool], 'from': int, 'job': str, 'jobSlot': Opt[int], 'journal': Opt[WorkerJournal],
-    'kind': Literal['map'], 'overlap': Opt[Overlap], 'part': str, 'runMs': Opt[float], 'startsAhead': Opt[int],
+    'endsAtFailure': Opt[bool], 'from': int, 'isRepeat': Opt[bool], 'job': str, 'jobSlot': Opt[int],
+    'journal': Opt[WorkerJournal], 'kind': Literal['map'], 'mayHaveEffects': Opt[bool], 'overlap': Opt[Overlap],
+    'part': str, 'runMs': Opt[float], 'startsAhead': Opt[int], 'to': int, 'traceparent': Opt[str]})
+SplitHead = TypedDict('SplitHead', {'attempt': int, 'context': Opt[dict[str, Any]], 'from': int,
+    'isRepeat': Opt[bool], 'itemsMax': Opt[int], 'job': str, 'kind': Literal['split'], 'part': str, 'to': int,
+    'traceparent': Opt[str]})
+ReduceHead = TypedDict('ReduceHead', {'attempt': int, 'context': Opt[dict[str, Any]], 'from': int,
+    'isRepeat': Opt[bool], 'job': str, 'kind': Literal['reduce'], 'part': str, 'to': int, 'traceparent': Opt[str]})
+GatherHead = TypedDict('GatherHead', {'attempt': int, 'context': Opt[dict[str, Any]], 'from': int,
+    'isRepeat': Opt[bool], 'job': str, 'keyed': bool, 'kind': Literal['gather'], 'merge': bool, 'part': str,
     'to': int, 'traceparent': Opt[str]})
-SplitHead = TypedDict('SplitHead', {'attempt': int, 'context': Opt[dict[str, Any]], 'from': int, 'itemsMax': Opt[int],
-    'job': str, 'kind': Literal['split'], 'part': str, 'to': int, 'traceparent': Opt[str]})
-ReduceHead = TypedDict('ReduceHead', {'attempt': int, 'context': Opt[dict[str, Any]], 'from': int, 'job': str,
-    'kind': Literal['reduce'], 'part': str, 'to': int, 'traceparent': Opt[str]})
-GatherHead = TypedDict('GatherHead', {'attempt': int, 'context': Opt[dict[str, Any]], 'from': int, 'job': str,
-    'keyed': bool, 'kind': Literal['gather'], 'merge': bool, 'part': str, 'to': int, 'traceparent': Opt[str]})
 MainHead = TypedDict('MainHead', {'attempt': int, 'context': Opt[dict[str, Any]], 'from': int, 'hasInput': bool,
-    'job': str, 'kind': Literal['main'], 'part': str, 'to': int, 'traceparent': Opt[str]})
+    'isRepeat': Opt[bool], 'job': str, 'kind': Literal['main'], 'part': str, 'to': int, 'traceparent': Opt[str]})
 StoredBlock = TypedDict('StoredBlock', {'digest': str, 'from': int, 'no': int, 'to': int})
 PartHead = Union[GatherHead, MainHead, MapHead, ReduceHead, SplitHead]

@@ -10,6 +10,7 @@ from .channel import Channel, Closed
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
+    from collections.abc import Callable
     from typing import Any
 
     from das_sandbox.json_types import JsonObject
@@ -47,6 +48,8 @@ class Locks:
         # True while the part runs several items at once.
         self.is_shared = False
         self.held: dict[str, Lock] = {}
+        # Called before each request for a lock of the running part.
+        self.on_request: Callable[[], None] = lambda: None
 
     def begin(self, is_shared: bool) -> None:
         self.is_shared = is_shared
@@ -58,6 +61,7 @@ class Locks:
         """Forgets the locks at the end of a part. The part possibly still holds some of them. The store releases these
         when it commits the part's output."""
         self.running = False
+        self.on_request = lambda: None
         self.held.clear()
 
     def teach(self, das: Any) -> None:
@@ -103,6 +107,7 @@ class Lock:
             raise LockError('this worker already holds the lock %s' % self.name)
         if len(locks.held) >= HELD_MAX:
             raise LockError('a worker can hold at most %d locks at a time' % HELD_MAX)
+        locks.on_request()
         question = {'op': 'acquire', 'name': self.name, 'ttlMs': self._ttl, 'waitMs': self._wait}
         try:
             answer = locks.channel.ask(question)

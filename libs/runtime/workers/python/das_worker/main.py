@@ -113,8 +113,8 @@ class Worker:
         if not isinstance(script, Command):
             limits.allow_cpu(self.state.cpu_ms)
         self.state.locks.begin('overlap' in head)
+        self.state.records.clear()
         self.state.view[0] = head['from']
-        self.state.view[3] = 0
         output = self.state.output
         if output:
             output.begin(head)

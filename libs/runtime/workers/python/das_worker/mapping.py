@@ -9,7 +9,7 @@ from time import monotonic
 from das_sandbox.limits import allow_cpu
 
 from . import failures
-from .channel import Channel, Closed, Message
+from .channel import Channel, Closed
 from .encode import (
     check_result,
     chunks,
@@ -20,7 +20,8 @@ from .encode import (
     to_bytes,
     why_not_json,
 )
-from .pairs import Pairs, PairsError
+from .outcomes import Outcome, to_failure, to_pairs, to_result
+from .pairs import Pairs, PairsError, join_buckets
 from .reporting import FLUSH_BYTES, FLUSH_S, Full, Reporter
 from .state import FINISH
 
@@ -48,12 +49,11 @@ ASYNC_GENERATOR = types.AsyncGeneratorType
 class Mapper(Reporter):
     """Runs `map` for the items of one part."""
 
-    obeys_stop = True
-
     def __init__(self, channel: Channel, script: Script, state: State, head: MapHead) -> None:
         super().__init__(channel, state, head)
         self.script = script
         self.view = state.view
+        self.records = state.records
         self.first = head['from']
         self.call = script.caller('map', 1)
         self.cpu_ms = state.cpu_ms
@@ -70,9 +70,16 @@ class Mapper(Reporter):
         # four bytes.
         self.long = min(LONG_CHARS, most_of_result() // 4)
         self.sending = threading.Lock()
+        # The item at `at` has run, and its failure waits for the earlier items.
+        self._has_failed_item = False
         self.flush_s = FLUSH_PAIRS_S if self.pairs is not None and self.pairs.combines else FLUSH_S
         self.due_at = min(monotonic() + self.flush_s, self.slice_end)
         state.send_finished = self._send_lines
+        state.locks.on_request = self._begin_effects
+
+    def _begin_effects(self) -> None:
+        self.may_have_effects = True
+        self._send_lines()
 
     def _limited(self, call: Callable[[object], Any]) -> Callable[[object], Any]:
         def renew_and_call(item: object) -> Any:
@@ -114,9 +121,7 @@ class Mapper(Reporter):
         try:
             [item] = decode_lines(line)
         except (ValueError, RecursionError, MemoryError) as thrown:
-            failure = failures.describe(thrown, 'the item is not JSON: %s' % thrown, with_traceback=False)
-            self._fail_with(failure, line[:1000].decode('utf-8', 'replace'))
-            return
+            return self.report(refuse_line(self.at, line, thrown))
         self._map((item,))
 
     def _map(self, items: Iterable[object]) -> None:
@@ -124,6 +129,7 @@ class Mapper(Reporter):
             return self._map_pairs(self.pairs, items)
         view, call, add, join, encode = self.view, self.call, self.lines.append, ''.join, chunks
         at, size, due_at, long, now = self.at, self.size, self.due_at, self.long, monotonic
+        record = self.records.add_result
         for item in items:
             # The position comes before the clock, so that the executor sees every item that can still start.
             view[0] = at
@@ -143,7 +149,7 @@ class Mapper(Reporter):
                 length = len(line)
                 if length > long:
                     self.at, self.size = at, size
-                    self._send_long(line)
+                    self.report(to_checked_result(line))
                     at, size = self.at, 0
                     continue
             except BaseException as thrown:
@@ -152,6 +158,8 @@ class Mapper(Reporter):
                 at, size = self.at, 0
                 continue
             add(line)
+            if self.may_have_effects and not record(at, to_bytes(line)):
+                self._send_lines()
             at += 1
             size += length
         self.at, self.size = at, size
@@ -163,17 +171,23 @@ class Mapper(Reporter):
             if monotonic() >= self.due_at or pairs.full:
                 self._flush_or_end()
             try:
-                pairs.add(call(item))
+                lines = pairs.add(call(item))
             except BaseException as thrown:
                 self._fail(thrown, item)
                 continue
             self.at += 1
+            if self.may_have_effects and lines is not None:
+                self._record_pairs(lines)
+
+    def _record_pairs(self, lines: list[tuple[int, str]]) -> None:
+        if not self.records.add(self.at - 1, to_pairs(1, join_buckets(lines)).frame):
+            self.flush()
 
     def _flush_or_end(self) -> None:
         """Sends the finished results. Raises Full after a stop, or after the time slice if an item has run."""
         self.flush()
         now = monotonic()
-        if (now >= self.slice_end and self.at > self.first) or (self.obeys_stop and self.view[2] >= FINISH):
+        if (now >= self.slice_end and self.at > self.first) or self.view[2] >= FINISH:
             raise Full
         self.due_at = min(now + self.flush_s, self.slice_end)
 
@@ -184,6 +198,7 @@ class Mapper(Reporter):
             self._flush_pairs(self.pairs)
         self.size = 0
         self.sent = self.at
+        self.records.clear()
 
     def _send_lines(self) -> None:
         """May run in another thread while the main thread appends lines."""
@@ -199,29 +214,35 @@ class Mapper(Reporter):
             parts = pairs.take()
         except PairsError as fault:
             # `combine` failed for the pairs of several items, so the responsible item is unknown. The failure is
-            # reported for the first one. The other items are returned to the leader and run again.
-            self._send_failure(self.sent, describe(fault.cause), None)
-            self.sent = self.at = self.sent + 1
+            # reported for the first one. The executor decides about the others.
+            self.view[3] = self.at + self._has_failed_item
+            self.channel.send_frames(to_failure(self.sent, describe(fault.cause), None).frame)
             raise Full from None
-        head = {'items': self.at - self.sent, 'buckets': [[bucket, len(raw)] for bucket, raw in parts]}
-        self.channel.send_raw(Message.PAIRS, head, *[raw for _, raw in parts])
-
-    def _send_long(self, line: str) -> None:
-        raw = to_bytes(line)
-        check_result(len(raw))
-        self.flush()
-        self.at += 1
-        self._send_results(1, raw)
-        self.sent = self.at
+        self.channel.send_frames(to_pairs(self.at - self.sent, parts).frame)
 
     def _fail(self, thrown: BaseException, item: object) -> None:
-        if isinstance(thrown, Closed):
-            raise thrown
-        forget_failed()
-        self._fail_with(describe(thrown), text_of(item))
+        self._has_failed_item = True
+        self.report(to_thrown(self.at, thrown, item))
+        self._has_failed_item = False
 
-    def _show_item(self, text: str) -> str:
-        return failures.scrub(super()._show_item(text))
+
+def to_checked_result(line: str) -> Outcome:
+    """Raises Limit."""
+    raw = to_bytes(line)
+    check_result(len(raw))
+    return to_result(raw)
+
+
+def to_thrown(number: int, thrown: BaseException, item: object) -> Outcome:
+    if isinstance(thrown, Closed):
+        raise thrown
+    forget_failed()
+    return to_failure(number, describe(thrown), text_of(item))
+
+
+def refuse_line(number: int, line: bytes, thrown: BaseException) -> Outcome:
+    failure = failures.describe(thrown, 'the item is not JSON: %s' % thrown, with_traceback=False)
+    return to_failure(number, failure, line)
 
 
 def describe(thrown: BaseException) -> JsonObject:

@@ -11,8 +11,8 @@ from typing import Protocol
 
 from . import failures
 from .channel import FD, U32, Channel, Closed, Message, is_valid
-from .reporting import Full, begin_slice, get_failures_max
-from .started import Outcome, Started
+from .reporting import begin_slice, get_failures_max
+from .started import Started
 from .state import REPORT, current
 
 TYPE_CHECKING = False
@@ -22,17 +22,25 @@ if TYPE_CHECKING:
     from das_sandbox.json_types import JsonObject
 
     from .heads import MapHead
+    from .outcomes import Outcome
     from .state import State
+
+    # A function encodes an outcome outside of the event loop.
+    Running = asyncio.Future[Outcome | Callable[[], Outcome]]
 
 # Maximum time between two checks of the timeouts (seconds).
 TICK_S = 0.25
+# No item starts while the outcomes that wait for an earlier item have this size (bytes).
+RECORDED_BYTES_MAX = 8 * 1024 * 1024
 
 
 class Runner(Protocol):
+    """Records the outcome of each item as soon as it has one."""
+
     def add_page(self, count: int, block: bytes) -> None: ...
-    def start(self, number: int) -> asyncio.Future[Outcome] | None: ...
-    def fail_next(self, failure: JsonObject) -> None: ...
-    def flush(self) -> None: ...
+    def start(self, number: int) -> Running | None: ...
+    def fail(self, number: int, failure: JsonObject) -> Outcome: ...
+    def forget(self, number: int) -> None: ...
     def allow_cpu(self, items: int) -> None: ...
 
 
@@ -51,7 +59,7 @@ class Overlap:
         self._next, self._to = head['from'], head['to']
         self._arrived = self._next if head.get('base') is None else self._to
         self._unreported: deque[Started] = deque()
-        self._running: dict[Started, asyncio.Future[Outcome]] = {}
+        self._running: dict[Started, Running] = {}
         self._ended = self._failed = self._asked = 0
         self._failures_max = get_failures_max(head)
         self._starts_ahead = head.get('startsAhead', 0)
@@ -69,8 +77,6 @@ class Overlap:
         try:
             while self._step():
                 self._wait()
-        except Full:
-            pass
         finally:
             self._state.on_progress = self._state.call_in_main = None
         return {'isSpent': self._has_given_up or bool(self._running)}
@@ -100,6 +106,8 @@ class Overlap:
         return self._next < self._to and not has_slice_ended and not self._is_halted()
 
     def _count_room(self) -> int:
+        if self._state.records.size > RECORDED_BYTES_MAX:
+            return 0
         running, started = len(self._running), len(self._unreported)
         return min(self._arrived - self._next, self._most['runningMax'] - running, self._most['startedMax'] - started)
 
@@ -112,18 +120,19 @@ class Overlap:
             self._to = self._arrived
         elif kind == Message.REPLY and 'untilMs' in (reply := json.loads(payload)):
             self._asked -= 1
-            if is_valid(reply) and not self._is_halted():
+            if is_valid(reply):
                 self._start()
 
     def _start(self) -> None:
         item = Started(self._next)
+        # The executor first halts the part, and then reads this number. So it knows each item that can still start.
         self._state.view[3] = self._next + 1
         self._runner.allow_cpu(len(self._running) + 1)
         token = current.set(item)
-        future = self._runner.start(self._next)
+        future = None if self._is_halted() else self._runner.start(self._next)
         current.reset(token)
         if future is None:
-            # The journal is closed, so the part ends when its running items have ended.
+            # The part is halted or its journal is closed, so it ends when its running items have ended.
             self._state.view[3] = self._next
             return
         self._running[item] = future
@@ -140,7 +149,8 @@ class Overlap:
             item.idle_s += passed_s
             item.ran_s += min(passed_s, now - item.since)
             if future.done():
-                self._end(item, future.result())
+                outcome = future.result()
+                self._end(item, outcome() if callable(outcome) else outcome)
             elif self._state.view[2] >= REPORT:
                 self._give_up(item, {'code': 'ITEM_INTERRUPTED', 'message': 'stopped'})
             elif item.idle_s >= self._timeout_s + 2 * self._tick_s:
@@ -148,12 +158,12 @@ class Overlap:
             elif item.ran_s >= self._wall_s:
                 self._give_up(item, failures.by_limit('wall') or {})
         # The executor stops the worker only if this loop no longer runs.
-        self._state.view[1] += 1
+        self._state.view[4] += 1
 
     def _give_up(self, item: Started, failure: JsonObject) -> None:
         self._running[item].cancel()
         self._has_given_up = True
-        self._end(item, Outcome(lambda: self._runner.fail_next({**failure, 'isGivenUp': True}), True))
+        self._end(item, self._runner.fail(item.number, {**failure, 'isGivenUp': True}))
 
     def _end(self, item: Started, outcome: Outcome) -> None:
         del self._running[item]
@@ -162,11 +172,14 @@ class Overlap:
         self._failed += outcome.is_failure
 
     def _report(self) -> None:
+        first, frames = self._next - len(self._unreported), []
         while self._unreported and (outcome := self._unreported[0].outcome):
-            self._unreported.popleft()
-            outcome.report()
-        self._runner.flush()
-        self._state.view[0] = self._next - len(self._unreported)
+            self._runner.forget(self._unreported.popleft().number)
+            frames.append(outcome.frame)
+        if frames:
+            self._channel.send_frames(*frames)
+            self._state.records.forget(range(first, first + len(frames)))
+            self._state.view[0] = first + len(frames)
 
     def _record_progress(self) -> None:
         # A thread that the script has started belongs to no item, so its progress counts for all.

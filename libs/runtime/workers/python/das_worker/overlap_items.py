@@ -1,10 +1,11 @@
 """Runs the items of a part that overlap: `async def` as coroutines, other functions in threads, and commands as
-processes. The mappers for one item at a time report the outcomes."""
+processes."""
 
 from __future__ import annotations
 
 import asyncio
 import inspect
+import threading
 from collections import deque
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
@@ -15,24 +16,25 @@ from das_sandbox.limits import allow_cpu
 
 from . import failures
 from .command import Command, Hopeless
-from .command_mapper import CommandMapper
-from .encode import decode_lines
+from .command_mapper import SKIPPED, CommandMapper
+from .encode import decode_lines, encode
 from .items import Refused
-from .mapping import ASYNC_GENERATOR, GENERATOR, Mapper, text_of
+from .mapping import ASYNC_GENERATOR, GENERATOR, refuse_line, text_of, to_checked_result, to_thrown
+from .outcomes import Outcome, to_failure, to_pairs
 from .output_folder import item_folder
 from .overlap import Overlap
+from .pairs import Pairs, PairsError
 from .script import is_async, wants_params
-from .started import Outcome
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable
-    from typing import Any, NoReturn
 
     from das_sandbox.json_types import JsonObject
 
     from .channel import Channel
     from .heads import MapHead
+    from .overlap import Running
     from .script import Script
     from .state import State
 
@@ -47,20 +49,10 @@ class NoThread(Exception):
 
 def map_at_once(channel: Channel, code: Script | Command, state: State, head: MapHead) -> JsonObject:
     """Runs a `map` part with several items at once. Returns the content of the message `ENDED`."""
-    # `Overlap` observes the time slice and the rate, so the mappers must not.
-    plain = head.copy()
-    plain.pop('runMs', None)
-    plain.pop('startsAhead', None)
-    assert 'overlap' in head
     try:
-        runner = (
-            CommandItems(channel, code, plain)
-            if isinstance(code, Command)
-            else ScriptItems(channel, code, state, plain)
-        )
+        runner = CommandItems(channel, code, head) if isinstance(code, Command) else ScriptItems(code, state, head)
     except TypeError as fault:
         return {'fatal': failures.describe(fault, str(fault), with_traceback=False)}
-    runner.failures_max = head['overlap']['failuresMax']
     shared = state.output.share() if state.output and isinstance(runner, ScriptItems) else None
     try:
         end = Overlap(channel, state, head, runner.loop, runner).run()
@@ -82,119 +74,142 @@ def explain_shared_file(name: str) -> JsonObject:
     }
 
 
-def run_in_thread(loop: asyncio.AbstractEventLoop, count: int, run: Callable[[], Outcome]) -> asyncio.Future[Outcome]:
+def run_in_thread(
+    loop: asyncio.AbstractEventLoop, count: int, run: Callable[[], Outcome | Callable[[], Outcome]]
+) -> Running:
     try:
         return loop.run_in_executor(get_threads(count), copy_context().run, run)
     except RuntimeError:
         raise NoThread('the worker cannot start the threads for %d items at once' % count) from None
 
 
-def fail_at_once(loop: asyncio.AbstractEventLoop, report: Callable[[], None]) -> asyncio.Future[Outcome]:
-    return end_at_once(loop, Outcome(report, True))
-
-
-def end_at_once(loop: asyncio.AbstractEventLoop, outcome: Outcome) -> asyncio.Future[Outcome]:
+def end_at_once(loop: asyncio.AbstractEventLoop, outcome: Outcome) -> Running:
     future = loop.create_future()
     future.set_result(outcome)
     return future
 
 
-def throw(thrown: BaseException) -> NoReturn:
-    raise thrown
+def record(state: State, number: int, outcome: Outcome) -> Outcome:
+    state.records.add(number, outcome.frame)
+    return outcome
 
 
-class ScriptItems(Mapper):
-    # This mapper only reports items that have already run.
-    obeys_stop = False
-
-    def __init__(self, channel: Channel, script: Script, state: State, head: MapHead) -> None:
-        super().__init__(channel, script, state, head)
+class ScriptItems:
+    def __init__(self, script: Script, state: State, head: MapHead) -> None:
+        # Raises TypeError if the script has no such function.
+        script.caller('map', 1)
         self.loop = script.get_loop()
+        self._script, self._state = script, state
         self._function = script.functions['map']
         self._extra = (script.params,) if wants_params(self._function, 1) else ()
         self._is_async = is_async(self._function) or inspect.isasyncgenfunction(self._function)
-        self._output = state.output
+        self._pairs = Pairs(script, head['buckets']) if head['buckets'] else None
         assert 'overlap' in head
         self._base, self._threads = head.get('base'), head['overlap']['runningMax']
         self._waiting: deque[bytes] = deque()
         # The items that are not reported, with the function that deletes their files.
-        self._started: deque[tuple[object, ExitStack]] = deque()
+        self._started: dict[int, tuple[object, ExitStack]] = {}
+        # All threads share one encoder.
+        self._encoding = threading.RLock()
 
     def add_page(self, count: int, block: bytes) -> None:
         self._waiting.extend(block[:-1].split(b'\n') if count else ())
 
     def allow_cpu(self, items: int) -> None:
-        """The items share one process. If it exceeds the sum of their limits, the executor runs each of them alone."""
-        allow_cpu(self.cpu_ms and self.cpu_ms * items)
+        """The items share one process, which gets the sum of their limits."""
+        allow_cpu(self._state.cpu_ms and self._state.cpu_ms * items)
 
-    def start(self, number: int) -> asyncio.Future[Outcome]:
+    def start(self, number: int) -> Running:
         line = self._waiting.popleft() if self._base is None else b'%d' % (self._base + number)
         try:
             [item] = decode_lines(line)
-        except (ValueError, RecursionError, MemoryError):
-            return fail_at_once(self.loop, partial(self._map_line, line))
-        cleanup = ExitStack()
-        if self.files is not None:
-            item = self.files.open(number, item)
-            self.files.keep_last(cleanup)
-        self._started.append((item, cleanup))
+        except (ValueError, RecursionError, MemoryError) as thrown:
+            return end_at_once(self.loop, record(self._state, number, refuse_line(number, line, thrown)))
+        cleanup, files, output = ExitStack(), self._script.files, self._state.output
+        if files is not None:
+            item = files.open(number, item)
+            files.keep_last(cleanup)
+        self._started[number] = (item, cleanup)
         # The task or thread of the item gets a copy of this context.
-        item_folder.set(self._output.create(number, item) if self._output else None)
+        item_folder.set(output.create(number, item) if output else None)
         if self._is_async:
-            return self.loop.create_task(self._await(item))
-        return run_in_thread(self.loop, self._threads, partial(self._call, item))
+            return self.loop.create_task(self._await(number, item))
+        return run_in_thread(self.loop, self._threads, partial(self._call, number, item))
 
-    def _call(self, item: object) -> Outcome:
+    def _call(self, number: int, item: object) -> Outcome | Callable[[], Outcome]:
         try:
             value = self._function(item, *self._extra)
-            return self._succeed(list(value) if type(value) is GENERATOR else value)
+            value = list(value) if type(value) is GENERATOR else value
         except BaseException as thrown:
-            return Outcome(partial(self._replay, partial(throw, thrown)), True)
+            return self._raise(number, item, thrown)
+        return self._return(number, item, value)
 
-    async def _await(self, item: object) -> Outcome:
+    async def _await(self, number: int, item: object) -> Outcome | Callable[[], Outcome]:
         try:
             value = self._function(item, *self._extra)
             value = value if type(value) is ASYNC_GENERATOR else await value
-            return self._succeed([one async for one in value] if type(value) is ASYNC_GENERATOR else value)
+            value = [one async for one in value] if type(value) is ASYNC_GENERATOR else value
         except BaseException as thrown:
-            return Outcome(partial(self._replay, partial(throw, thrown)), True)
+            return self._raise(number, item, thrown)
+        return self._return(number, item, value)
 
-    def _succeed(self, value: object) -> Outcome:
-        return Outcome(partial(self._replay, lambda: value), False)
+    def _return(self, number: int, item: object, value: object) -> Outcome | Callable[[], Outcome]:
+        """`combine` and an iterator of pairs can need the event loop, so they must wait until it has stopped."""
+        needs_loop = (self._pairs is not None and self._pairs.combines) or type(value) is ASYNC_GENERATOR
+        return partial(self._encode, number, item, value) if needs_loop else self._encode(number, item, value)
 
-    def _replay(self, end: Callable[[], Any]) -> None:
-        """Maps the next item with a function that only returns its result or raises its exception."""
-        item, cleanup = self._started.popleft()
-        self.call = lambda _: end()
-        with cleanup:
-            self._map((item,))
+    def _encode(self, number: int, item: object, value: object) -> Outcome:
+        try:
+            with self._encoding:
+                outcome = self._to_outcome(self._script.drain(value) if type(value) is ASYNC_GENERATOR else value)
+        except BaseException as thrown:
+            return self._raise(number, item, thrown.cause if isinstance(thrown, PairsError) else thrown)
+        return record(self._state, number, outcome)
 
-    def fail_next(self, failure: JsonObject) -> None:
-        self._fail_with(failure, text_of(self._started.popleft()[0]))
+    def _to_outcome(self, value: object) -> Outcome:
+        if self._pairs is None:
+            return to_checked_result(encode(list(value) if type(value) is GENERATOR else value))
+        self._pairs.add(value)
+        return to_pairs(1, self._pairs.take())
+
+    def _raise(self, number: int, item: object, thrown: BaseException) -> Outcome:
+        with self._encoding:
+            return record(self._state, number, to_thrown(number, thrown, item))
+
+    def fail(self, number: int, failure: JsonObject) -> Outcome:
+        with self._encoding:
+            return record(self._state, number, to_failure(number, failure, text_of(self._started[number][0])))
+
+    def forget(self, number: int) -> None:
+        if number in self._started:
+            self._started.pop(number)[1].close()
 
 
-class CommandItems(CommandMapper):
+class CommandItems:
     def __init__(self, channel: Channel, command: Command, head: MapHead) -> None:
-        super().__init__(channel, command, head)
         self.loop = get_command_loop()
+        self._mapper, self._state = CommandMapper(channel, command, head), command.state
         assert 'overlap' in head
         self._threads = head['overlap']['runningMax']
 
     def add_page(self, count: int, block: bytes) -> None:
-        self.items.add_page(count, block)
+        self._mapper.items.add_page(count, block)
 
     def allow_cpu(self, items: int) -> None:
         """Each command has its own limit."""
 
-    def start(self, number: int) -> asyncio.Future[Outcome] | None:
+    def start(self, number: int) -> Running | None:
         """Starts the process in this thread, because the process inherits the working directory of its item."""
-        item = self.items.get(number)
+        item = self._mapper.items.get(number)
         if isinstance(item, Refused):
-            return fail_at_once(self.loop, partial(self.fail, item.failure))
-        if self.is_skipped(number):
-            return end_at_once(self.loop, Outcome(self.skip, False))
-        finish = self.start_item(number, item)
-        return None if finish is None else run_in_thread(self.loop, self._threads, finish)
+            return end_at_once(self.loop, self.fail(number, item.failure))
+        if self._mapper.is_skipped(number):
+            return end_at_once(self.loop, record(self._state, number, SKIPPED))
+        finish = self._mapper.start_item(number, item)
+        return finish and run_in_thread(self.loop, self._threads, lambda: record(self._state, number, finish()))
 
-    def fail_next(self, failure: JsonObject) -> None:
-        self.fail(failure)
+    def fail(self, number: int, failure: JsonObject) -> Outcome:
+        return record(self._state, number, self._mapper.describe(number, failure))
+
+    def forget(self, number: int) -> None:
+        self._mapper.items.done(number + 1)

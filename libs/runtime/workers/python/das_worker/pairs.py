@@ -43,11 +43,11 @@ class Pairs:
     def full(self) -> bool:
         return self._count >= PAIRS_MAX or self._bytes >= BYTES_MAX
 
-    def add(self, produced: Any) -> None:
+    def add(self, produced: Any) -> list[tuple[int, str]] | None:
         """Adds all pairs that `map` yielded for an item. If the script raises an exception before it has yielded all
-        pairs of the item, adds none of them."""
+        pairs of the item, adds none of them. Returns their buckets and lines, unless they wait for `combine`."""
         if produced is None:
-            return
+            produced = ()
         if isinstance(produced, dict):
             produced = produced.items()
         try:
@@ -56,11 +56,9 @@ class Pairs:
             if hasattr(produced, '__iter__') or hasattr(produced, '__aiter__'):
                 raise
             raise TypeError(wrong(type(produced).__name__)) from None
-        if self.combines:
-            self._group(pairs)
-        else:
-            self._write(pairs)
+        lines = self._group(pairs) if self.combines else self._write(pairs)
         self._count += len(pairs)
+        return lines
 
     def _group(self, pairs: list[object]) -> None:
         keyed = [(self._group_key(key), key, value) for key, value in map(checked, pairs)]
@@ -77,7 +75,7 @@ class Pairs:
         tuple with its canonical text, so that 1 and "1" differ."""
         return key if type(key) is str else (canonical(key),)
 
-    def _write(self, pairs: list[object]) -> None:
+    def _write(self, pairs: list[object]) -> list[tuple[int, str]]:
         lines = []
         for key, value in map(checked, pairs):
             bucket, start = self._head(key)
@@ -85,6 +83,7 @@ class Pairs:
         for bucket, line in lines:
             self._lines.setdefault(bucket, []).append(line)
             self._bytes += len(line)
+        return lines
 
     def _head(self, key: object) -> tuple[int, str]:
         """Returns the bucket of a key, and the beginning of the JSON line for its pairs. Both are cached, because keys
@@ -106,7 +105,7 @@ class Pairs:
         """Returns [(bucket, lines)] with the pairs that were added since the last call. Raises PairsError."""
         if self._combine is not None:
             self._combine_groups(self._combine)
-        taken = [(bucket, to_bytes('\n'.join(lines)) + b'\n') for bucket, lines in sorted(self._lines.items())]
+        taken = encode_buckets(self._lines)
         self._lines = {}
         self._count = self._bytes = 0
         return taken
@@ -124,6 +123,18 @@ class Pairs:
             # Catches BaseException, because `sys.exit` raises SystemExit, which is not derived from Exception.
             self._lines = {}
             raise PairsError(thrown) from None
+
+
+def encode_buckets(buckets: dict[int, list[str]]) -> list[tuple[int, bytes]]:
+    return [(bucket, to_bytes('\n'.join(lines)) + b'\n') for bucket, lines in sorted(buckets.items())]
+
+
+def join_buckets(lines: list[tuple[int, str]]) -> list[tuple[int, bytes]]:
+    """Converts the result of `Pairs.add` to the form of `Pairs.take`."""
+    buckets: dict[int, list[str]] = {}
+    for bucket, line in lines:
+        buckets.setdefault(bucket, []).append(line)
+    return encode_buckets(buckets)
 
 
 def checked(pair: object) -> Sequence[object]:

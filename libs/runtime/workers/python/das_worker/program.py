@@ -182,7 +182,12 @@ def environment(head: CommandHead) -> dict[str, str]:
 
 def part_environment(head: PartHead) -> dict[str, str]:
     traceparent = {'TRACEPARENT': head['traceparent']} if 'traceparent' in head else {}
-    return {'DAS_PART': head['part'], 'DAS_ATTEMPT': str(head['attempt']), **traceparent}
+    return {
+        'DAS_PART': head['part'],
+        'DAS_ATTEMPT': str(head['attempt']),
+        'DAS_IS_REPEAT': '1' if head.get('isRepeat') else '0',
+        **traceparent,
+    }
 
 
 def check(text: str) -> tuple[int, str] | None:

@@ -5,14 +5,12 @@ from __future__ import annotations
 
 from time import monotonic
 
-from . import failures
 from .channel import U32, Channel, Message
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from das_sandbox.json_types import JsonObject
-
     from .heads import MapHead
+    from .outcomes import Outcome
     from .state import State
 
 FAILURES_MAX = 20
@@ -36,6 +34,8 @@ class Reporter:
         self.failed = 0
         self.failures_max = get_failures_max(head)
         self.slice_end = begin_slice(head, state)
+        # Without effects, items that have begun may run again.
+        self.may_have_effects = head.get('mayHaveEffects', False)
 
     def flush(self) -> None:
         """Sends the results that are finished. The executor keeps them even if this process exits."""
@@ -47,26 +47,15 @@ class Reporter:
     def _send_results(self, count: int, lines: bytes) -> None:
         self.channel.send(Message.RESULTS, U32.pack(count), lines, b'\n')
 
-    def _fail_with(self, failure: JsonObject, text: str) -> None:
-        """Reports the failure of the next item, which `text` shows. Raises Full if too many items have failed."""
+    def report(self, outcome: Outcome) -> None:
+        """Sends the outcome of the next item after the finished results. Raises Full if too many items have failed."""
         self.flush()
-        self._send_failure(self.at, failure, text)
+        self.channel.send_frames(outcome.frame)
         self._advance()
         self.sent = self.at
+        self.failed += outcome.is_failure
         if self.failed >= self.failures_max:
             raise Full
-
-    def _send_failure(self, item: int, failure: JsonObject, text: str | None) -> None:
-        report = {**failure, 'item': item}
-        if failure.get('code') == 'ITEM_LIMIT':
-            report['message'] = 'item %d: %s' % (item + 1, failure['message'])
-        if text is not None:
-            report['itemText'] = self._show_item(text)
-        self.channel.send_json(Message.ITEM_FAILED, report)
-        self.failed += 1
-
-    def _show_item(self, text: str) -> str:
-        return failures.short(text, failures.ITEM_CHARS)
 
 
 def get_failures_max(head: MapHead) -> int:
@@ -75,11 +64,10 @@ def get_failures_max(head: MapHead) -> int:
 
 def begin_slice(head: MapHead, state: State) -> float:
     """Returns the time at which the time slice of the part ends, on the clock of `monotonic`. The progress counter
-    shows the executor that the slice has begun. The executor divides a part that an item blocks after its slice. It
-    relies on the rule that the worker starts no item after the slice."""
+    shows the executor that the slice has begun."""
     run_ms = head.get('runMs')
     if run_ms is None:
         return float('inf')
     end = monotonic() + run_ms / 1000
-    state.view[1] += 1
+    state.view[4] += 1
     return end

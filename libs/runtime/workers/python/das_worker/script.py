@@ -39,6 +39,7 @@ class Script:
         if 'workspace' in head:
             avoid_listing_home()
         self.das = make_das(head, state)
+        self._records = state.records
         self._loop = None
         sys.modules[MODULE] = self.module
         sys.modules['das'] = self.das
@@ -65,6 +66,8 @@ class Script:
         self.das.job = head['job']
         self.das.part = head['part']
         self.das.attempt = head['attempt']
+        self.das.is_repeat = head.get('isRepeat', False)
+        self.das._record_piece = self._records.add_piece if head['kind'] == 'map' and 'overlap' not in head else None
         self.das.traceparent = head.get('traceparent')
         if self.das.traceparent:
             os.environ['TRACEPARENT'] = self.das.traceparent
@@ -197,6 +200,7 @@ def make_das(head: ScriptHead, state: State) -> Any:
     das.context = head.get('context', {})
     das.part = None
     das.attempt = None
+    das.is_repeat = False
     das.traceparent = None
     das.cancelled = lambda: state.are_results_discarded
     das.output_dir = lambda: find_output_dir(state.output)

@@ -1,20 +1,12 @@
-"""The start and the end of an item."""
+"""An item that runs next to others."""
 
 from __future__ import annotations
 
 from time import monotonic
-from typing import NamedTuple
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from collections.abc import Callable
-
-
-class Outcome(NamedTuple):
-    """The end of an item. `report` sends it, and must be called in the order of the items."""
-
-    report: Callable[[], None]
-    is_failure: bool
+    from .outcomes import Outcome
 
 
 class Started:

@@ -10,16 +10,16 @@ import signal
 from contextvars import ContextVar
 
 from .channel import Closed
+from .records import Records
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from asyncio import Future
-    from collections.abc import Callable
+    from collections.abc import Callable, Collection
 
     from .journal import Journal
     from .locks import Locks
     from .output_folder import OutputFolder
-    from .started import Outcome, Started
+    from .started import Started
 
 FILE = '.das-progress'
 NO_ITEM = 2**64 - 1
@@ -30,15 +30,15 @@ current: ContextVar[Started | None] = ContextVar('das_item', default=None)
 
 
 class State:
-    """`view[0]`: the current item. `view[1]`: a counter of all other progress. `view[2]`: the stage of a stop.
-    `view[3]`: the end of the started items, if several run at once."""
+    """`view[0]`: the current item. `view[1]`: the size of the records. `view[2]`: the stage of a stop. `view[3]`: the
+    end of the started items, if it does not follow from the current one. `view[4]`: a counter of all other progress."""
 
     def __init__(self, locks: Locks) -> None:
-        handle = os.open(FILE, os.O_RDWR)
-        self._map = mmap.mmap(handle, 32)
-        os.close(handle)
+        self.handle = os.open(FILE, os.O_RDWR)
+        self._map = mmap.mmap(self.handle, 40)
         self.view = memoryview(self._map).cast('Q')
         self.view[0] = NO_ITEM
+        self.records = Records(self.handle, self.view)
         self.cancelled = False
         # Set for functions that run locally. A shutdown also ends the programs that they call, so no later result may count.
         self.exits_in_shutdown = False
@@ -53,7 +53,7 @@ class State:
         # Runs a function in the main thread and returns its result, while several items run at once.
         self.call_in_main: Callable[[Callable[[], str]], str] | None = None
         # The items that run at once, oldest first.
-        self.running: dict[Started, Future[Outcome]] = {}
+        self.running: Collection[Started] = ()
         # Sends the finished results. The thread of `watcher` calls it, so that they do not wait for a long item.
         self.send_finished: Callable[[], None] = lambda: None
         self.locks = locks
@@ -75,7 +75,7 @@ class State:
         return self._ours and self.view[2] >= CANCEL
 
     def advance(self) -> None:
-        self.view[1] += 1
+        self.view[4] += 1
         if self.on_progress:
             self.on_progress()
 

@@ -11,11 +11,12 @@ import signal
 import struct
 from time import monotonic, sleep
 
-from .state import FILE, State
+from .state import State
 
 # Must be shorter than the time after which the executor divides a blocked part (seconds).
 LOOK_S = 0.25
 QUESTION, QUESTION_AT = struct.Struct('=Q'), 256
+REPLY_AT = 512
 # The stack of a thread counts toward the memory limit of the job.
 THREAD_STACK_BYTES = 256 * 1024
 
@@ -23,8 +24,6 @@ THREAD_STACK_BYTES = 256 * 1024
 class Watcher:
     def __init__(self, state: State) -> None:
         self._state = state
-        # Opened before the script can change the working directory.
-        self._file = os.open(FILE, os.O_RDWR | os.O_APPEND)
         self._is_started = False
 
     def start(self) -> None:
@@ -47,11 +46,12 @@ class Watcher:
             # No error of this thread may appear in the log of the job.
             with contextlib.suppress(Exception):
                 self._state.send_finished()
-                question = os.pread(self._file, QUESTION.size, QUESTION_AT)
+                question = os.pread(self._state.handle, QUESTION.size, QUESTION_AT)
                 (number,) = QUESTION.unpack(question.ljust(QUESTION.size, b'\0'))
                 if number != answered:
                     answered = number
-                    os.write(self._file, b'\n%s\n' % json.dumps({'id': number, 'items': self._list_items()}).encode())
+                    reply = json.dumps({'id': number, 'items': self._list_items()})
+                    os.pwrite(self._state.handle, b'\n%s\n' % reply.encode(), REPLY_AT)
 
     def _list_items(self) -> list[tuple[int, int]]:
         return [(one.number, round((monotonic() - one.since) * 1000)) for one in list(self._state.running)]

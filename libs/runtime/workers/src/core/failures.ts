@@ -55,6 +55,8 @@ export interface ScriptFailure {
   readonly isGivenUp?: boolean | undefined;
   /** Set if the script has decided with `das.Fail` or `das.Retry` whether the item is tried again. `memory`: a child process was killed. */
   readonly retry?: ItemFailure['retry'];
+  /** For an interrupted item: the steps that it has recorded, in Base64. */
+  readonly pieces?: string | undefined;
   /** Set if the process of a command has ended by itself. */
   readonly ending?: ItemEnding | undefined;
 }

@@ -17,7 +17,7 @@ beforeAll(async () => {
 afterAll(() => Promise.all([python.close(), node.close()]));
 
 let jobs = 0;
-const overlap = { runningMax: 3, startedMax: 24, failuresMax: 220 };
+const overlap = { runningMax: 3, startedMax: 24 };
 
 /** Runs the items 0 to 2 until the script prints `here`, and looks at the worker. The part must still run after that. */
 async function look(language: ScriptText['language'], text: string) {

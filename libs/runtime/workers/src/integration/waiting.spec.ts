@@ -19,7 +19,7 @@ async function load(language: ScriptText['language'], text: string) {
   return (await (isNode ? node : python).load({ language, filename: isNode ? 'job.mjs' : 'job.py', text, ...more }))
     .worker;
 }
-const overlap = { runningMax: 3, startedMax: 24, failuresMax: 220 };
+const overlap = { runningMax: 3, startedMax: 24 };
 const mapWith = (to: number, more: object): Work => ({ ...mapRange(0, to), ...more });
 
 describe.each([

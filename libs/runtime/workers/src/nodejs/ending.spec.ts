@@ -10,7 +10,7 @@ import { NodeRuntime } from './nodejs-runtime.js';
 const runtime = new NodeRuntime(process.execPath);
 const workers = useWorkers(() => benchHarness({ runtime }));
 const load = (text: string) => workers.load({ language: 'javascript', filename: 'job.mjs', text });
-const overlap = { runningMax: 2, startedMax: 2, failuresMax: 220 };
+const overlap = { runningMax: 2, startedMax: 2 };
 const modes = [undefined, overlap];
 const mapWith = (to: number, more: typeof overlap | undefined): Work => ({ ...mapRange(0, to), overlap: more }) as Work;
 

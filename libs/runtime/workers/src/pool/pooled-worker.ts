@@ -21,6 +21,8 @@ export interface WorkerGroup {
   readLimitHits(): Promise<LimitHits>;
   /** Lets the commands of the worker outlive it. */
   spare(): void;
+  /** If the worker exits before the returned function is called, its folder stays until then. */
+  keepFolder(): () => void;
   /** Resolves when all processes of the worker have ended. The result says how often they have hit each limit. */
   readonly ended: Promise<LimitHits>;
 }
@@ -139,6 +141,11 @@ export class PooledWorker {
   async hasHitLimit(): Promise<boolean> {
     const { memory, processes } = await this.group.readLimitHits();
     return memory + processes > 0;
+  }
+
+  /** Keeps the files of the worker after its exit, until the returned function is called. {@link gone} waits for that. */
+  keepFolder(): () => void {
+    return this.group.keepFolder();
   }
 
   kill(): void {

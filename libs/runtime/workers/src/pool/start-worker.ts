@@ -88,9 +88,17 @@ function watchWorker(options: StartOptions, uid: number | null, { process, place
   const { runtime, reaper, scratch, clock, onFault } = options;
   const { pid } = process;
   reaper.watch({ pid, uid, folder: place.folder, mark: place.mark, limits: options.limits });
-  const ended = process.exited.then(() => reaper.end(pid));
+  let kept: Promise<void> | undefined;
+  const keepFolder = (): (() => void) => {
+    let release!: () => void;
+    kept = new Promise((resolve) => (release = resolve));
+    return () => ((kept = undefined), release());
+  };
+  const ended = process.exited.then(() => reaper.end(pid, kept !== undefined));
   const gone = process.exited.then(async (exit) => {
+    const keeping = kept;
     await ended;
+    await keeping?.then(() => reaper.end(pid));
     await cleanUp([() => stateFile.close(), () => scratch.remove(place.folder)], onFault);
     return exit;
   });
@@ -101,6 +109,7 @@ function watchWorker(options: StartOptions, uid: number | null, { process, place
     },
     readLimitHits: () => reaper.limitHits(pid),
     spare: () => reaper.spare(pid),
+    keepFolder,
     ended,
   };
   const worker = runtime.attach(process, place, stateFile);

@@ -15,16 +15,22 @@ export interface Runtime {
 export interface WorkerStateFile {
   /** Returns the position that the worker has last written. Also works after the worker has exited. */
   readPosition(): WorkerPosition;
+  /** Returns the outcomes that the worker has recorded. Must be called before {@link close}. */
+  readRecords(): Buffer;
+  /** Forgets the position and the records of the last part. The worker must be idle. */
+  reset(): void;
   requestStop(stage: StopStage): void;
+  /** Like the stage `finish`, until the next {@link reset}. */
+  haltPart(): void;
   readonly mailbox: Mailbox;
   close(): Promise<void>;
 }
 
 /** Carries questions to a thread of the worker, which replies even while the script is busy. */
 export interface Mailbox {
-  /** Replaces the previous question, and deletes the replies. Does nothing after the worker has exited. */
+  /** Replaces the previous question. Does nothing after the worker has exited. */
   post(question: Uint8Array): void;
-  /** Returns the beginning of all that the worker has written since the last question. The script can forge it. */
+  /** Returns the last reply, which the rest of a longer one can follow. The script can forge it. */
   read(): string;
 }
 
@@ -56,9 +62,16 @@ export interface RuntimeWorker {
    * cases as {@link inspect}.
    */
   load(script: ScriptJob): Promise<ScriptFailure | undefined>;
-  /** Runs a part. Rejects only with errors of the caller's sink or pages. After a rejection, the worker cannot be used again. */
+  /**
+   * Runs a part. If the worker dies or the run is cut, the sink also gets the outcomes that the worker has recorded. Rejects only with errors of
+   * the caller's sink, or with an error of its pages before the first outcome. After a rejection, the worker cannot be used again.
+   */
   run(work: Work, sink: WorkSink): Promise<RunResult>;
   readPosition(): WorkerPosition;
+  /** Returns the end of the items of the last `map` part that may have begun. Its run must have ended. */
+  readBegunEnd(): number;
+  /** Lets no further item of the current part start. {@link readPosition} then shows each item that can still start. */
+  haltPart(): void;
   /** Reaches even code that never returns to the event loop. A worker gets no further part afterwards. */
   requestStop(stage: StopStage): void;
   /** Ends the current run with the output that has arrived, although the worker continues. */

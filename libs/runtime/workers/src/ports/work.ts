@@ -23,8 +23,6 @@ export interface Overlap {
   readonly runningMax: number;
   /** Maximum number of items that have started and are not reported. */
   readonly startedMax: number;
-  /** Maximum number of failures that the worker reports. */
-  readonly failuresMax: number;
   /** Time without progress after which one item fails with ITEM_TIMEOUT (ms). The executor cannot see the progress of each item. */
   readonly timeoutMs?: number | undefined;
   /** Run time after which one item fails with ITEM_LIMIT (ms). */
@@ -50,6 +48,8 @@ interface WorkBase {
   readonly part: string;
   readonly range: Range;
   readonly attempt: number;
+  /** The items may have run before. */
+  readonly isRepeat?: boolean | undefined;
   readonly traceparent?: string | undefined;
 }
 /** The work of one part. If `buckets` is greater than 0, `map` yields pairs for `reduce`. */
@@ -64,6 +64,8 @@ export type Work =
       readonly items: { readonly base: number } | { readonly pages: Pages };
       /** Time after which the worker stops between two items and returns the remaining ones (ms). */
       readonly runMs?: number | undefined;
+      /** The worker then records each outcome before it goes on, and runs no item twice to find the cause of a failure. */
+      readonly mayHaveEffects?: boolean | undefined;
       readonly overlap?: Overlap | undefined;
       readonly journal?: WorkerJournal | undefined;
       /** The first of the numbers that the running items of a command get as {%}. @default 1 */

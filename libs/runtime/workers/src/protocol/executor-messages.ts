@@ -54,13 +54,13 @@ export function encodeMessage(message: ExecutorMessage): Buffer[] {
 
 /** Returns the fields of a part that the worker reads in `main.py` or `main.mjs`. */
 export function toWorkHead(work: Work): WorkHead {
-  const { kind, job, context, part, attempt, traceparent, range } = work;
-  const head = { job, context, part, attempt, traceparent, from: range.from, to: range.to };
+  const { kind, job, context, part, attempt, isRepeat, traceparent, range } = work;
+  const head = { job, context, part, attempt, isRepeat, traceparent, from: range.from, to: range.to };
   if (kind === 'gather') return { kind, ...head, merge: work.merge, keyed: work.keyed };
   if (kind === 'main') return { kind, ...head, hasInput: work.pages !== undefined };
   if (kind === 'split') return { kind, ...head, itemsMax: work.itemsMax };
   if (kind === 'reduce') return { kind, ...head };
-  const { buckets, runMs, startsAhead, overlap, journal, jobSlot, endsAtFailure } = work;
+  const { buckets, runMs, startsAhead, overlap, journal, jobSlot, endsAtFailure, mayHaveEffects } = work;
   const base = 'base' in work.items ? work.items.base : undefined;
-  return { kind, ...head, buckets, base, runMs, startsAhead, overlap, journal, jobSlot, endsAtFailure };
+  return { kind, ...head, buckets, base, runMs, startsAhead, overlap, journal, jobSlot, endsAtFailure, mayHaveEffects };
 }

@@ -25,6 +25,9 @@ function worker(): {
   const stateFile = {
     readPosition: () => ({ item: undefined, counter: 0 }),
     confirm: () => undefined,
+    readRecords: () => Buffer.alloc(0),
+    reset: () => undefined,
+    haltPart: () => undefined,
     requestStop: () => undefined,
     mailbox: { post: () => undefined, read: () => '' },
     close: async () => undefined,

@@ -9,6 +9,8 @@ import type { Pages, RunResult, Work, WorkSink } from '../ports/work.js';
 import type { Inspection, ScriptJob, ScriptText } from '../ports/script.js';
 import { type ExecutorMessage, type WorkerStart, encodeMessage, toWorkHead } from './executor-messages.js';
 import { type Frame, FrameReader } from './frames.js';
+import { findBegunEnd } from './begun-items.js';
+import { replayRecords } from './records.js';
 import { RunReceiver } from './run-receiver.js';
 import { type Body, type WorkerMessageType, bytesMaxByLetter, workerMessages } from './worker-messages.js';
 
@@ -29,6 +31,9 @@ export class FramedWorker implements RuntimeWorker {
   readonly #sentHelpers = new Set<string>();
   #receiver: RunReceiver | undefined;
   #exit: Exit | undefined;
+  /** What the worker has left when it exited during a run. Its state file is closed soon afterwards. */
+  #remains: { readonly records: Buffer; readonly awaitedStart: boolean } | undefined;
+  #begunEnd = 0;
   /** Number of replies from the executor for which the worker waits. */
   #pendingReplies = 0;
 
@@ -59,6 +64,14 @@ export class FramedWorker implements RuntimeWorker {
     return this.stateFile.readPosition();
   }
 
+  readBegunEnd(): number {
+    return this.#begunEnd;
+  }
+
+  haltPart(): void {
+    this.stateFile.haltPart();
+  }
+
   requestStop(stage: StopStage): void {
     this.isEnding = true;
     this.stateFile.requestStop(stage);
@@ -80,7 +93,9 @@ export class FramedWorker implements RuntimeWorker {
   }
 
   async run(work: Work, sink: WorkSink): Promise<RunResult> {
+    this.#begunEnd = work.range.from;
     if (this.#exit !== undefined) return { kind: 'gone', exit: this.#exit };
+    this.stateFile.reset();
     const receiver = new RunReceiver(work, sink, {
       confirmBlock: () => this.#send({ type: 'blockStored' }),
       onAsked: () => {
@@ -93,11 +108,34 @@ export class FramedWorker implements RuntimeWorker {
     this.#receiver = receiver;
     try {
       this.#send({ type: 'begin', json: toWorkHead(work) });
+      if (work.kind === 'map') return await this.#runItems(work, sink, receiver);
       this.#feed(work, receiver).catch((error: unknown) => receiver.fail(error));
       return await receiver.end;
     } finally {
-      this.#receiver = undefined;
+      this.#receiver = this.#remains = undefined;
     }
+  }
+
+  async #runItems(work: Work, sink: WorkSink, receiver: RunReceiver): Promise<RunResult> {
+    let inputError: { readonly error: unknown } | undefined;
+    // The items that the worker has got keep their outcomes. The next attempt meets the error again, if it lasts.
+    this.#feed(work, receiver).catch((error: unknown) => {
+      inputError = { error };
+      if (!receiver.ended) this.#send({ type: 'inputEnded' });
+    });
+    this.#begunEnd = work.range.to;
+    const end = await receiver.end;
+    // A worker that has sent an invalid frame is still being killed.
+    if (end.kind === 'gone') await this.process.exited;
+    const { next, isCut } = receiver;
+    const records = this.#remains?.records ?? (isCut ? this.stateFile.readRecords() : undefined);
+    const isAlive = this.#exit === undefined;
+    const run = { next, mayGoOn: isCut && isAlive, awaitedStart: this.#remains?.awaitedStart === true };
+    this.#begunEnd = findBegunEnd(work.range, this.readPosition(), run);
+    if (inputError !== undefined && Math.max(next, this.#begunEnd) === work.range.from) throw inputError.error;
+    if (records !== undefined)
+      await replayRecords(records, { ...work, range: { from: next, to: this.#begunEnd } }, sink);
+    return end;
   }
 
   /** Sends the input of a part. Stops when the run has ended, because the worker would ignore further input. */
@@ -253,6 +291,10 @@ export class FramedWorker implements RuntimeWorker {
 
   #onExit(exit: Exit): void {
     this.#exit = exit;
+    this.#remains = this.#receiver && {
+      records: this.stateFile.readRecords(),
+      awaitedStart: this.#receiver.awaitsStart,
+    };
     this.#expect?.reject(new WorkerExitedError(exit));
     this.#expect = undefined;
     // The rest of the output can arrive later, because child processes may keep the channel open until the reaper has stopped them.

@@ -36,6 +36,7 @@ export class RunReceiver {
   #exit: Exit | undefined;
   #next: number;
   #calls = 0;
+  #awaitedStarts = 0;
   #onReply: () => void = () => undefined;
 
   constructor(
@@ -55,6 +56,17 @@ export class RunReceiver {
   }
   get ended(): boolean {
     return this.#ended;
+  }
+  get isCut(): boolean {
+    return this.#isCut;
+  }
+  /** The first item whose outcome has not been received. */
+  get next(): number {
+    return this.#next;
+  }
+  /** Whether the worker waits for the permit to start an item. */
+  get awaitsStart(): boolean {
+    return this.#awaitedStarts > 0;
   }
 
   /** Handles a frame of the worker. @throws if the frame is invalid. */
@@ -150,8 +162,10 @@ export class RunReceiver {
   }
 
   #passCall(call: ScriptLockRequest | ScriptObjectRequest | { readonly op: 'start' }): Promise<object> {
-    if (call.op === 'start') return this.sink.waitForStart();
-    return call.op === 'open' || call.op === 'store' ? this.sink.requestObject(call) : this.sink.lock(call);
+    if (call.op === 'open' || call.op === 'store') return this.sink.requestObject(call);
+    if (call.op !== 'start') return this.sink.lock(call);
+    this.#awaitedStarts += 1;
+    return this.sink.waitForStart().finally(() => (this.#awaitedStarts -= 1));
   }
 
   #handleEnd({ items = 0, failure, fatal, differs, left, isSpent }: Body<'ended'>): void {

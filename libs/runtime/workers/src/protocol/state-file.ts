@@ -1,4 +1,4 @@
-import { close, constants, ftruncateSync, openSync, readSync, writeSync } from 'node:fs';
+import { close, constants, fstatSync, ftruncateSync, openSync, readSync, writeSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -13,19 +13,25 @@ import {
 
 const closeFile = promisify(close);
 const fileName = '.das-progress';
-const progressBytes = 32;
+const progressBytes = 40;
+const recordedAt = 8;
 const stopStageAt = 16;
 const startedAt = 24;
-/** Positions of the question of the mailbox and of its replies (bytes). The file is that long only after the first question. */
+const counterAt = 32;
+/** Positions of the question of the mailbox, of its reply, and of the records (bytes). The file grows when they are written. */
 const questionAt = 256;
-const repliesAt = 512;
-const repliesBytesMax = 128 * 1024;
+const replyAt = 512;
+const recordsAt = 16 * 1024;
+/** The items of further records count as unfinished (bytes). A worker starts no item above 8 MiB, but its running items still end. */
+const recordedBytesMax = 128 * 1024 * 1024;
+/** A larger file is shortened before a part, because it counts for the limits of the next job (bytes). */
+const keptBytesMax = 1024 * 1024;
 const noItem = 2n ** 64n - 1n;
 
 /**
  * Creates the file through which the worker and the executor share state. The worker can map the file into its memory. The executor can
  * read the file even after the worker has exited.
- * The file contains four numbers, little endian: [u64 item][u64 progress][u64 stop stage][u64 end of the started items].
+ * The file begins with five numbers of 8 bytes, little endian: [item][size of the records][stop stage][end of the started items][progress].
  * The executor writes the third, and the worker the others.
  * @throws the system error; no file is left open.
  */
@@ -34,6 +40,7 @@ export async function openStateFile(context: LaunchContext): Promise<WorkerState
   const file = await open(path, constants.O_RDWR | constants.O_CREAT | constants.O_EXCL, 0o600);
   try {
     await file.truncate(progressBytes);
+    reset(file.fd, 0);
     if (context.account !== undefined) await file.chown(context.account.uid, context.account.gid);
   } finally {
     await file.close();
@@ -47,21 +54,22 @@ function createStateFile(handle: number): WorkerStateFile {
   let open = true;
   const readPosition = (): WorkerPosition => {
     if (open) readSync(handle, buffer, 0, progressBytes, 0);
-    const item = buffer.readBigUInt64LE(0);
     return {
-      item: item === noItem || item > Number.MAX_SAFE_INTEGER ? undefined : Number(item),
-      counter: Number(buffer.readBigUInt64LE(8)),
-      startedUpTo: Number(buffer.readBigUInt64LE(startedAt)) || undefined,
+      item: readItem(buffer, 0),
+      counter: readItem(buffer, counterAt) ?? 0,
+      startedUpTo: readItem(buffer, startedAt),
     };
   };
   let stageNumber = 0;
-  const requestStop = (stage: StopStage): void => {
-    stageNumber = Math.max(stageNumber, stopStages.indexOf(stage) + 1);
-    if (open) writeSync(handle, Uint8Array.of(stageNumber), 0, 1, stopStageAt);
+  const writeStage = (number: number): void => {
+    if (open) writeSync(handle, Uint8Array.of(Math.max(stageNumber, number)), 0, 1, stopStageAt);
   };
   return {
     readPosition,
-    requestStop,
+    readRecords: () => (open ? readRecords(handle) : Buffer.alloc(0)),
+    reset: () => void (open && reset(handle, stageNumber)),
+    requestStop: (stage) => writeStage((stageNumber = Math.max(stageNumber, toStageNumber(stage)))),
+    haltPart: () => writeStage(toStageNumber('finish')),
     mailbox: createMailbox(handle, () => open),
     close: async () => {
       if (!open) return;
@@ -75,16 +83,40 @@ function createStateFile(handle: number): WorkerStateFile {
   };
 }
 
+const toStageNumber = (stage: StopStage): number => stopStages.indexOf(stage) + 1;
+
+function readItem(numbers: Buffer, at: number): number | undefined {
+  const item = numbers.readBigUInt64LE(at);
+  return item > Number.MAX_SAFE_INTEGER ? undefined : Number(item);
+}
+
+function reset(handle: number, stageNumber: number): void {
+  writeSync(handle, BigUint64Array.of(noItem, 0n, BigInt(stageNumber), noItem), 0, counterAt, 0);
+  if (fstatSync(handle).size > keptBytesMax) ftruncateSync(handle, recordsAt);
+}
+
+/** A worker that still runs can replace its records during the read. It has sent their outcomes then. */
+function readRecords(handle: number): Buffer {
+  const readHead = (): Buffer => {
+    const head = Buffer.alloc(stopStageAt);
+    readSync(handle, head, 0, head.length, 0);
+    return head;
+  };
+  const head = readHead();
+  const records = Buffer.allocUnsafe(Math.min(readItem(head, recordedAt) ?? 0, recordedBytesMax));
+  const bytes = readSync(handle, records, 0, records.length, recordsAt);
+  return records.subarray(0, readHead().equals(head) ? bytes : 0);
+}
+
 function createMailbox(handle: number, isOpen: () => boolean): Mailbox {
   return {
     post(question) {
       if (!isOpen()) return;
-      ftruncateSync(handle, repliesAt);
       writeSync(handle, question, 0, question.length, questionAt);
     },
     read() {
-      const replies = Buffer.allocUnsafe(repliesBytesMax);
-      return replies.toString('utf8', 0, isOpen() ? readSync(handle, replies, 0, replies.length, repliesAt) : 0);
+      const reply = Buffer.allocUnsafe(recordsAt - replyAt);
+      return reply.toString('utf8', 0, isOpen() ? readSync(handle, reply, 0, reply.length, replyAt) : 0);
     },
   };
 }

@@ -16,7 +16,7 @@ interface Options extends Pick<Partial<Work>, 'range'> {
   readonly overlap?: Overlap;
 }
 
-const overlap: Overlap = { runningMax: 2, startedMax: 16, failuresMax: 100 };
+const overlap: Overlap = { runningMax: 2, startedMax: 16 };
 const toBase64 = (text: string): string => Buffer.from(text).toString('base64');
 const createResult = (text: string) => ({ ending: { exitCode: 0 }, stdout: toBase64(text) });
 

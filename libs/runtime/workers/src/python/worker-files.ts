@@ -16,6 +16,7 @@ const read = (name: string): string => readFileSync(join(folder, name), 'utf8');
 /** The modules of `das_worker`. Each comes after the modules that it imports. */
 const modules = [
   'channel',
+  'records',
   'state',
   'workspace',
   'convert_tables',
@@ -33,6 +34,7 @@ const modules = [
   'output_folder',
   'script',
   'pairs',
+  'outcomes',
   'reporting',
   'mapping',
   'spill',

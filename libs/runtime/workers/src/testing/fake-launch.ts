@@ -101,6 +101,9 @@ export async function fakeStart(
 /** Returns a function that creates a fake state file. `close` is called when the state file is closed. */
 export const createFakeStateFile = (close: () => void) => async (): Promise<WorkerStateFile> => ({
   readPosition: () => ({ item: undefined, counter: 0 }),
+  readRecords: () => Buffer.alloc(0),
+  reset: () => undefined,
+  haltPart: () => undefined,
   requestStop: () => undefined,
   mailbox: { post: () => undefined, read: () => '' },
   close: async () => close(),
@@ -115,6 +118,8 @@ export function attachFakeWorker(exited: Promise<Exit>): RuntimeWorker {
     run: async () => ({ kind: 'gone', exit: await exited }),
     readPosition: () => ({ item: undefined, counter: 0 }),
     requestStop: () => undefined,
+    readBegunEnd: () => 0,
+    haltPart: () => undefined,
     cutRun: () => undefined,
     waitsForUs: false,
   };

@@ -53,7 +53,18 @@ export class CommandWork implements Work {
   crash(): void {
     const { assignment } = this.run;
     if (this.#beganMs === undefined || this.#hasEnded) return;
-    this.#report(toCrashOutcome(assignment, this.#item, this.#item, crashed, this.#failures));
+    this.#report(
+      toCrashOutcome(
+        {
+          range: assignment,
+          next: this.#item,
+          failures: this.#failures,
+          begunUpTo: this.#item + 1,
+          mayHaveEffects: true,
+        },
+        { suspect: this.#item, describe: () => crashed },
+      ),
+    );
   }
 
   handleCommit({ done, failures }: Worked['outcome']): void {

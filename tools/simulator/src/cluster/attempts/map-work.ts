@@ -148,7 +148,10 @@ export class MapWork implements Work {
     const isFull = failures.length >= limits.fullFailuresMax;
     const outcome =
       hasCrashed && !isFull
-        ? toCrashOutcome(assignment, upTo, upTo, crashed, failures)
+        ? toCrashOutcome(
+            { range: assignment, next: upTo, failures, begunUpTo: upTo + 1, mayHaveEffects: true },
+            { suspect: upTo, describe: () => crashed },
+          )
         : divideRest(
             toPartOutcome(assignment, end, failures),
             assignment,

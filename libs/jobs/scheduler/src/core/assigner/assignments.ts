@@ -66,6 +66,7 @@ export function toAssignment(state: AssignerState, job: TrackedJob, part: Tracke
     from,
     to,
     tries,
+    ...(part.repeat !== undefined && { isRepeat: true }),
     ...(job.record.sealed && { items: job.record.items }),
     ...(live.slots !== 1 && { slots: live.slots }),
     ...(live.isExtra && { isExtra: true }),

@@ -237,6 +237,7 @@ function onAttemptAbandoned(state: AssignerState, job: TrackedJob, finished: Aba
   const live = job.parts.get(finished.attempt.part)?.live.get(finished.attempt.attempt);
   if (live === undefined) return;
   const { incompatible, reason = 'returned by its node', unstarted } = finished;
+  live.hasBegunEffects = finished.mayHaveEffects;
   if (job.stop.isWaiting) return endAttempt(state, live, reason, now, { unstarted, cause: 'returned' });
   if (job.extension?.handleReturn(live, { ...finished, reason }, now)) return;
   if (incompatible !== undefined) {

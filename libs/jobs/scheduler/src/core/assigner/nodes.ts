@@ -82,6 +82,7 @@ function compareAttempt(state: AssignerState, live: LiveAttempt, reported: NodeA
     live.absent = 0;
     state.nodes.setCommitting(live, reported.phase === 'committing');
     live.slot = reported.slot;
+    live.usesLocks = reported.usesLocks;
     resizeAttempt(state, live, reported.slots ?? 1);
     useRunningAttempt(state, live, reported, now);
     watchAttempt(state, live, reported, now);

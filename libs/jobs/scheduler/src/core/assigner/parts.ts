@@ -9,6 +9,7 @@ import type { Source } from './extension.js';
 import { forgetReady } from './conditions/ready-jobs.js';
 import { outdateReads } from './conditions/repairs.js';
 import { isPool } from './queues/pool-queue.js';
+import { markEnded } from './repeats.js';
 import { countAttemptSlots } from './slots.js';
 
 /** Adds an open part. If the part is already known, returns the known one unchanged. */
@@ -118,6 +119,7 @@ export function addStartedPart(
   before?: LiveAttempt,
 ): void {
   for (const live of addPart(state, job, open, now).live.values()) {
+    live.epoch = state.nodes.get(live.node)?.epoch;
     job.attempts.number(live, before === undefined ? 1 : before.jobSlot);
     resizeAttempt(state, live, before?.slots ?? live.slots);
     if (before === undefined) job.attempts.direct.add(live);
@@ -182,7 +184,8 @@ export function endAttempt(
     ...(cause === 'nodeLost' && { end: 'nodeLost' as const }),
   };
   const part = job?.parts.get(ref.part);
-  const extra = part && job?.extension?.closeAttempt(live, part, unstarted);
+  const extra = job &&
+    part && { ...markEnded(state, job, part, live, cause), ...job.extension?.closeAttempt(live, part, unstarted) };
   state.outbox.ending.push({ ...ref, reason: reason.slice(0, reasonCharsMax), ...more, ...extra });
   if (cause === 'nodeLost' && part?.lastAttempt === ref.attempt && mayOverlap(part.kind)) part.lostOn = live.node;
   removeAttempt(state, live, now);

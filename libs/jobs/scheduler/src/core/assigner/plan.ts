@@ -28,6 +28,7 @@ import { finishDeferred } from './deferred.js';
 import { forgetReady, findNextPending, updateReady } from './conditions/ready-jobs.js';
 import { takeRangeReads } from './conditions/repairs.js';
 import { isPool } from './queues/pool-queue.js';
+import { markResent, markStarted } from './repeats.js';
 import { countAttemptSlots } from './slots.js';
 import { failLateJob } from './conditions/deadlines.js';
 import { type Located, planSpeculativeAttempts } from './speculative-attempts.js';
@@ -192,6 +193,8 @@ function resend(state: AssignerState, planned: Plan): void {
     // new one.
     if (live.jobSlot === undefined && (needsJobSlots(job) || mayLackSlot(state, job))) continue;
     if (live.slots > 0) resizeAttempt(state, live, countAttemptSlots(job, node, part));
+    const { repeat } = markResent(state, job, part, live);
+    if (repeat !== undefined) planned.attempts.push({ ...live.ref, node: live.node, repeat });
     addSend(state, planned, job, part, live);
   }
 }
@@ -272,6 +275,7 @@ function addToPlan(
     ...live.ref,
     node: live.node,
     ...(live.isSpeculative && { isSpeculative: true }),
+    ...markStarted(state, job, part, live),
     ...job.extension?.describeAttempt(live).saved,
   });
   addSend(state, planned, job, part, live);

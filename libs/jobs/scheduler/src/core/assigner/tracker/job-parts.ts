@@ -1,4 +1,4 @@
-import type { NewPart, OpenPart, PartKind } from '@das/contracts';
+import type { NewPart, OpenPart, PartKind, RepeatCause } from '@das/contracts';
 import type { NodeId, PartId } from '@das/kernel';
 import { Table } from './table.js';
 import type { LiveAttempt } from './tracked-node.js';
@@ -15,6 +15,8 @@ export interface TrackedPart {
   /** Number of times that a node returned the part unfinished. */
   returned: number;
   lastAttempt: number;
+  /** Set if the items may have run before, and may have had effects. */
+  repeat: RepeatCause | undefined;
   /** The part has had a speculative attempt, so it gets no further one. */
   hadSpeculativeAttempt: boolean;
   /** Time before which no attempt of the part may start: the end of the pause before a retry. */
@@ -52,6 +54,7 @@ export class JobParts extends Table<PartId, TrackedPart> {
       cooldownUntil: now + (open.cooldownMs ?? 0),
       live: new Map(),
       lostOn: open.lostOn,
+      repeat: open.repeat,
     };
     this.rows.set(part.part, part);
     this.#count(part, 1);

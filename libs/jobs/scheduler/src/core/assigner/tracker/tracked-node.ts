@@ -10,6 +10,12 @@ export interface LiveAttempt {
   readonly isSpeculative: boolean;
   /** Time when the assignment was last sent, or when a new leader loaded it. */
   sentAt: number;
+  /** The epoch of the node at the assignment. Undefined for an attempt that was loaded from the store. */
+  epoch?: string | undefined;
+  /** A heartbeat has reported a request for a lock. */
+  usesLocks?: boolean | undefined;
+  /** Its node has returned it after an item had begun, which may have had effects. */
+  hasBegunEffects?: boolean | undefined;
   /** Number of consecutive heartbeats that did not list the attempt. */
   absent: number;
   /** The node lists the attempt, and has reported nothing about it since the last comparison. */

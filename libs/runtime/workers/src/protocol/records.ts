@@ -1,0 +1,86 @@
+/*
+ * Recovers the outcomes that a worker has recorded in its state file, but has not sent. A record is [u64 item][frame]. The worker's side is in
+ * nodejs/records.mjs and python/das_worker/records.py. The script can write to the file, so a record is validated like a message.
+ */
+import { limits } from '@das/contracts';
+import type { ScriptFailure } from '../core/failures.js';
+import type { Work, WorkSink } from '../ports/work.js';
+import type { Frame } from './frames.js';
+import { RunReceiver } from './run-receiver.js';
+import { bytesMaxByLetter, workerMessages } from './worker-messages.js';
+
+const headBytes = 13;
+const { results, pairs, itemFailed, itemSucceeded } = workerMessages;
+const outcomeLetters: readonly string[] = [results, pairs, itemFailed, itemSucceeded].map(({ letter }) => letter);
+/** A record with this letter is a step of an item, such as one call of a chunk of the Python client. */
+const pieceLetter = 'P';
+
+interface Recorded {
+  /** The first outcome of each item. An item that was given up can still end later. */
+  readonly outcomes: Map<number, Frame>;
+  readonly pieces: Map<number, Buffer[]>;
+}
+
+/** Ignores the items before `from`, and all that follows an incomplete record. */
+function parseRecords(records: Buffer, from: number): Recorded {
+  const recorded: Recorded = { outcomes: new Map(), pieces: new Map() };
+  const { outcomes, pieces } = recorded;
+  for (let at = 0, end; at + headBytes <= records.length; at = end) {
+    end = at + headBytes + records.readUInt32LE(at + 8);
+    if (end > records.length) break;
+    const item = Number(records.readBigUInt64LE(at));
+    const letter = String.fromCharCode(records.readUInt8(at + 12));
+    const payload = records.subarray(at + headBytes, end);
+    if (item < from || outcomes.has(item)) continue;
+    if (letter === pieceLetter) (pieces.get(item) ?? pieces.set(item, []).get(item)!).push(payload);
+    else if (outcomeLetters.includes(letter) && payload.length <= bytesMaxByLetter.get(letter)!)
+      outcomes.set(item, { letter, payload });
+  }
+  return recorded;
+}
+
+/**
+ * Passes the recorded outcomes of `work.range` to the sink, in order. An item without one is reported as interrupted if a later item has one, or
+ * if it has recorded pieces. @throws the errors of the sink.
+ */
+export async function replayRecords(records: Buffer, work: Work, sink: WorkSink): Promise<void> {
+  const { from, to } = work.range;
+  const { outcomes, pieces } = parseRecords(records, from);
+  let gaps = 0;
+  let hasPassedPieces = false;
+  for (let item = from; item < to && gaps < limits.itemsPerSlotMax; item += 1) {
+    const frame = outcomes.get(item);
+    outcomes.delete(item);
+    if (frame !== undefined && (await replayFrame(frame, { ...work, range: { from: item, to: item + 1 } }, sink)))
+      continue;
+    const own: Buffer[] | undefined = hasPassedPieces ? undefined : pieces.get(item);
+    if (outcomes.size === 0 && own === undefined) return;
+    gaps += 1;
+    hasPassedPieces ||= own !== undefined;
+    await sink.addFailure(item, toInterrupted(own));
+  }
+}
+
+function toInterrupted(pieces: readonly Buffer[] | undefined): ScriptFailure {
+  const text = pieces && Buffer.concat(pieces).toString('base64');
+  const fits = text !== undefined && text.length <= limits.piecesCharsMax;
+  return { code: 'ITEM_INTERRUPTED', message: 'stopped', isGivenUp: true, ...(fits && { pieces: text }) };
+}
+
+const ignore = (): void => undefined;
+
+/** Resolves with false if the frame is invalid. */
+function replayFrame(frame: Frame, work: Work, sink: WorkSink): Promise<boolean> {
+  return new Promise((resolve, reject) => {
+    const resume = (): void => resolve(true);
+    const controls = { confirmBlock: ignore, onAsked: ignore, onAnswered: ignore, pause: ignore, resume };
+    const receiver = new RunReceiver(work, sink, controls);
+    receiver.end.catch(reject);
+    try {
+      receiver.handleFrame(frame);
+      if (!receiver.paused) resume();
+    } catch {
+      resolve(false);
+    }
+  });
+}
