@@ -17,7 +17,7 @@ const names = {
 };
 /** The defaults that differ from the defaults of a job. */
 const fallbacks = {
-  retries: 'one retry after a crash or a timeout, and none after an exception',
+  retries: 'none',
   venv: 'none',
   retryDelayMs: 'the first retry starts at once, and later pauses grow from 1 to 60 seconds',
   itemsPerPart: 'adjusted to batches of about 1 s',

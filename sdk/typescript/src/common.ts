@@ -9,3 +9,4 @@ export { Job } from './job.js';
 export { type ClassOptions, registerClass } from './pool/classes.js';
 export { FunctionPool, Pool } from './pool/pool.js';
 export type * from './types.js';
+export { isRepeat } from './is-repeat.js';

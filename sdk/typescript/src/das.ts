@@ -75,15 +75,23 @@ export class Das {
 
   /**
    * Runs a job, and resolves with all its results. If the call fails or is aborted, the job is cancelled. But a job with an
-   * `idempotencyKey` continues, so that a repeated call gets its results.
+   * `idempotencyKey` continues, so that a repeated call gets its results. Like a loop, it retries no item by default.
    * @throws the errors of {@link submit} and of `Job.results`.
    */
   run<Item, Result = unknown, P extends object = Params>(
     code: JsonCode<Item, Result, P>,
     items?: Iterable<Item> | AsyncIterable<Item>,
-    { onProgress, onLog, signal: given, idempotencyKey: key, ...options }: SubmitOptions<P> & WaitOptions = {},
+    {
+      onProgress,
+      onLog,
+      signal: given,
+      idempotencyKey: key,
+      retries = 0,
+      ...others
+    }: SubmitOptions<P> & WaitOptions = {},
   ): Promise<Received<Result>[]> {
     return this.#connection.run(given, async ({ signal }) => {
+      const options = { ...others, retries };
       const lifetime = key === undefined ? 'attached' : 'detached';
       const started = await this.#start({ code, options, key, lifetime, isQuiet: onLog !== undefined }, items, signal);
       const job = this.#connection.openJob<Received<Result>>(started.id, started.facts);

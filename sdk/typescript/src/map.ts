@@ -21,7 +21,8 @@ export async function* mapItems<Item, Result, P>(
   checkJsonOptions(options);
   const launch: Launch = {
     code,
-    options: { ...options, input: { open: openInput }, keep: false },
+    // A loop would not repeat an item either.
+    options: { ...options, retries: options.retries ?? 0, input: { open: openInput }, keep: false },
     lifetime: 'session',
   };
   const { stop, release } = connection.begin(signal);

@@ -52,6 +52,11 @@ def cancelled() -> bool:
     return bool(_das and _das.cancelled())
 
 
+def is_repeat() -> bool:
+    """Returns whether the call may have run before, and may have had its effects. False outside a worker."""
+    return bool(getattr(_das, 'is_repeat', False))
+
+
 def lock(name: str, ttl: float = 30, wait: float = 60) -> AbstractContextManager[Lock]:
     """Returns a lock with one holder in the whole cluster, for a `with` block.
 

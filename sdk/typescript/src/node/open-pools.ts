@@ -93,8 +93,8 @@ function describePool(source: PoolSource, { maxQueue: _, ...given }: PoolOptions
 function describeSession({ code, options: { retries = 0, ...common } }: PoolLaunch): Launch {
   const options = {
     ...common,
-    // The cluster repeats a call whose worker has died. The script decides about exceptions, and reads the context for that.
-    retries: Math.max(retries, 1),
+    retries,
+    // The exception of the last try becomes the result of the call, so the script needs this number too.
     context: { poolSession: { retries } } satisfies SessionContext,
     tolerate: '100%',
     // The items of another token could forge the outcomes of this pool.

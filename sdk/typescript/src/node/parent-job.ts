@@ -1,8 +1,6 @@
 import { type Origin, originSchema } from '@das/contracts';
+import { workerKey } from '../is-repeat.js';
 import type { Env } from './discovery.js';
-
-/** A worker publishes its module `das` under this key. */
-const workerKey = Symbol.for('das-node.worker');
 
 /** The job whose item starts another job. That item lends its slot to the new job (ADR 4). */
 export interface ParentJob {

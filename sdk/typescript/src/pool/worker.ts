@@ -71,7 +71,7 @@ class ItemRunner {
   }
 
   async runCall(item: CallItem, retries: number): Promise<Outcome> {
-    // The cluster's own errors are thrown, so that it tries the call again.
+    // The cluster's own errors are thrown, because they are no outcome of the call.
     const encoded = await loadValue(item, this.#readObject);
     let result: EncodedValue;
     let isOfLoad = true;

@@ -6,6 +6,7 @@ import errno
 import os
 import pickle
 import reprlib
+import sys
 import threading
 import traceback
 import warnings
@@ -61,7 +62,12 @@ def run_call(item: str, guard: AbstractContextManager[None] = NO_GUARD) -> str:
 
 
 def _run_chunk(function_text: str, rows: list[tuple[Any, ...]], guard: AbstractContextManager[None]) -> str:
-    """Runs at least one call. The client sends the rest again."""
+    """Runs at least one call. The client sends the rest again.
+
+    Each outcome is recorded before the next call starts. So after a crash, the client knows which calls have run.
+    """
+    record = getattr(sys.modules.get('das'), '_record_piece', None) or (lambda _: True)
+    is_recorded = record(b'')
     outcomes: list[object] = []
     began, chars, must_end = monotonic(), 0, False
     for args in rows:
@@ -72,7 +78,9 @@ def _run_chunk(function_text: str, rows: list[tuple[Any, ...]], guard: AbstractC
             must_end = chars > CHUNK_CHARS or outcome[0] == wire.REPORT_MARK
             # A result in shared memory is large, although its text is short.
             must_end |= wire.SHARED_MARK in outcome
-        if must_end or monotonic() - began > CHUNK_TIME_MAX:
+        if must_end or len(outcomes) == len(rows) or monotonic() - began > CHUNK_TIME_MAX:
+            break
+        if not (is_recorded and record(pickle.dumps(outcome, wire.PROTOCOL))):
             break
     size = len(outcomes) if must_end else int(len(outcomes) * CHUNK_TIME / (monotonic() - began + 1e-9))
     return wire.CHUNK_MARK + wire.encode_inline(pickle.dumps((max(size, 1), outcomes), wire.PROTOCOL))

@@ -18,7 +18,6 @@ from typing import TYPE_CHECKING, Any
 from das_node._client.jobs.submission import list_row_texts
 from das_node._transfer import wire
 from das_node._transfer.definitions import Encoded
-from das_node.errors import WorkerCrashed
 
 from .calls import Call, Moment
 from .outcomes import ChunkOutcome
@@ -135,9 +134,6 @@ class Chunker:
             self._sizes.append(value.size)
             self._put_back(self._cut(call, len(value.values), min(value.size, len(value.values))))
             self._tally.finish_many(call.index, value.values, value.errors)
-        elif isinstance(error, WorkerCrashed) and len(call.rows) > 1:
-            # Only the call that ends its process must fail.
-            self._put_back(self._cut(call, 0, 1))
         elif error is not None:
             self._tally.finish_many(call.index, [None] * len(call.rows), dict.fromkeys(range(len(call.rows)), error))
 

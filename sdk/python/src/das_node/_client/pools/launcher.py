@@ -105,8 +105,8 @@ class Launcher:
             **({'itemsPerSlot': 1} if self.max_workers else {}),
             # Short calls can print all the lines that an attempt may have within one second.
             'limits': {'logLinesPerSecond': 20_000},
-            # By default, only a call whose process has died is retried. The parameter permits retries of exceptions.
-            'retries': 1,
+            'retries': 0,
+            # The exception of the last try becomes the outcome of the call, so the script needs this number too.
             'params': {'retries': self.keywords.get('retries', 0), 'preparation': prepared.text},
             'objects': list(prepared.objects),
         }

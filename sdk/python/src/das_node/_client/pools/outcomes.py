@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+import io
 import linecache
+import pickle
 import re
 import sys
+from base64 import b64decode
 from collections.abc import Callable, Mapping
 from typing import Any, NamedTuple
 
@@ -62,6 +65,25 @@ def decode_outcome(
 def decode_chunk(text: str, decode: Callable[[str], tuple[Any, BaseException | None]]) -> ChunkOutcome:
     """Returns the outcomes of a chunk. `decode` gets those that are text."""
     size, values = wire.decode(text[1:], str.encode)
+    return _to_chunk_outcome(size, values, decode)
+
+
+def decode_crashed_chunk(
+    pieces: str, crash: BaseException, decode: Callable[[str], tuple[Any, BaseException | None]]
+) -> ChunkOutcome:
+    """Returns the outcomes that a chunk had recorded when its process ended, and `crash` for the call after them."""
+    recorded, values = b64decode(pieces), []
+    stream = io.BytesIO(recorded)
+    while stream.tell() < len(recorded):
+        values.append(pickle.load(stream))
+    outcome = _to_chunk_outcome(len(values) + 1, [*values, None], decode)
+    outcome.errors[len(values)] = crash
+    return outcome
+
+
+def _to_chunk_outcome(
+    size: int, values: list[Any], decode: Callable[[str], tuple[Any, BaseException | None]]
+) -> ChunkOutcome:
     errors = {}
     for position, outcome in enumerate(values) if str in map(type, values) else ():
         if isinstance(outcome, str):

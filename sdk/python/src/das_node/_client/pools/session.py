@@ -21,7 +21,7 @@ from das_node.errors import DasError, Refused, SessionLost
 from .calls import Call
 from .inbox import Inbox
 from .launcher import Launcher
-from .outcomes import ChunkOutcome, decode_chunk, decode_outcome
+from .outcomes import ChunkOutcome, decode_chunk, decode_crashed_chunk, decode_outcome
 from .pickling import store_shared
 from .shares import OWN_MACHINE
 
@@ -209,7 +209,9 @@ class Session:
         error: BaseException | None
         if not text:
             self._watcher.catch_up()
-            value, error = None, to_error(line['error'])
+            pieces = line['error'].pop('pieces', None)
+            crash = to_error(line['error'])
+            value, error = (None, crash) if pieces is None else (decode_crashed_chunk(pieces, crash, decode), None)
         else:
             value, error = (decode_chunk(text, decode), None) if text[0] == CHUNK_MARK else decode(text)
         errors = value.errors.values() if type(value) is ChunkOutcome else [error]
