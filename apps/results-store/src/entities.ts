@@ -1,6 +1,11 @@
 import { SessionEntity } from './access/session.entity.js';
 import { TokenEntity } from './access/token.entity.js';
-import { ConsumerGroupEntity, EndedJobEntity, EndedJobStreamEntity } from './ended-jobs/ended-job.entity.js';
+import {
+  ConsumerGroupEntity,
+  EndedJobEntity,
+  EndedJobStreamEntity,
+  SetAsideJobEntity,
+} from './ended-jobs/ended-job.entity.js';
 import { EventEntity } from './events/event.entity.js';
 import { BlockEntity } from './inputs/block.entity.js';
 import { IdempotencyKeyEntity } from './jobs/idempotency-key.entity.js';
@@ -48,6 +53,7 @@ export const entities = [
   EndedJobEntity,
   EndedJobStreamEntity,
   ConsumerGroupEntity,
+  SetAsideJobEntity,
   MetricIncrementEntity,
   MetricTotalsEntity,
   ObjectEntity,

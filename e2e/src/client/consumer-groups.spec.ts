@@ -1,10 +1,15 @@
 // @tier release
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { clusterForTests, script, until, writeFiles } from '../support/harness.js';
+import { api } from '@das/contracts';
+import { clusterForTests, dasProgram, script, until, writeFiles } from '../support/harness.js';
+import { getRejection } from '../support/rest.js';
 import { Project } from './project.js';
 
-/** A replica that records the begin of each handler. The handler of the job in the file `slow` runs until that file is deleted. */
+/**
+ * A replica that records the begin of each handler. A handler runs until the file `slow` is deleted. It throws if a file has the name of
+ * its job, or if the provider has closed.
+ */
 const replica = `
 import { appendFileSync, existsSync } from 'node:fs';
 import { setTimeout } from 'node:timers/promises';
@@ -15,12 +20,14 @@ class Mailer {
   async send({ id }) {
     appendFileSync(group + '.log', id + ' ' + name + '\\n');
     do await setTimeout(20); while (existsSync('slow'));
+    if (existsSync(id) || this.isClosed) throw new Error('no address');
   }
+  onModuleDestroy() { this.isClosed = true; }
 }
 OnJobEnded({ group, name: 'import' })(Mailer.prototype, 'send', Object.getOwnPropertyDescriptor(Mailer.prototype, 'send'));
 const module = { module: class {}, imports: [DasModule.forRoot()], providers: [Mailer] };
 const app = await NestFactory.createApplicationContext(module, { logger: ['error', 'warn'] });
-process.once('SIGTERM', () => void app.close());
+process.once('SIGTERM', () => { void app.close(); appendFileSync(group + '.closing', ''); });
 console.log('started');
 `;
 
@@ -36,16 +43,17 @@ beforeAll(async () => {
 });
 afterEach(() => started.splice(0).forEach(({ child }) => child.kill('SIGKILL')));
 
-async function startReplica(name: string, group: string) {
-  const access = { DAS_URL: running.node(1).url, DAS_TOKEN: running.cluster.token };
-  const program = project.start(['node', 'replica.js', name, group], access);
+const getAccess = (token = running.cluster.token) => ({ DAS_URL: running.node(1).url, DAS_TOKEN: token });
+
+async function startReplica(name: string, group: string, token?: string) {
+  const program = project.start(['node', 'replica.js', name, group], getAccess(token));
   started.push(program);
   await until(`${name} has started`, async () => program.stdout().includes('started'));
   return program;
 }
 
-const submit = async (name = 'import') =>
-  (await running.node(1).submit({ name, code: script('def map(n): return n'), input: { items: [1] } })).id;
+const submit = async (name = 'import', token?: string) =>
+  (await running.node(1, token).submit({ name, code: script('def map(n): return n'), input: { items: [1] } })).id;
 
 async function waitForLines(group: string, count: number): Promise<string[]> {
   const file = join(project.folder, `${group}.log`);
@@ -86,4 +94,51 @@ it('gives the job of a frozen replica to another one, and the first starts no fu
   first.child.kill('SIGTERM');
   expect((await first.ended).stderr).toContain('Mailer.send (group frozen) has lost its lease');
   expect(await waitForLines('frozen', 3)).toEqual([`${ids[0]} a`, `${ids[0]} b`, `${ids[1]} b`]);
+});
+
+it('finishes its handler before the providers close, so the next replica sends no second mail', async () => {
+  await writeFiles(project.folder, { slow: '' });
+  const first = await startReplica('a', 'closing');
+  const ids = [await submit()];
+  await waitForLines('closing', 1);
+  await startReplica('b', 'closing');
+  first.child.kill('SIGTERM');
+  await until('the shutdown has begun', async () => existsSync(join(project.folder, 'closing.closing')));
+  ids.push(await submit());
+  rmSync(join(project.folder, 'slow'));
+  expect(await waitForLines('closing', 2)).toEqual([`${ids[0]} a`, `${ids[1]} b`]);
+});
+
+it('sets a job aside whose handler always throws, raises an alert, and lets an operator deliver it again', async () => {
+  const createToken = async (user: string) =>
+    (await running.node(1).call(api.createToken, { user, scopes: ['submit'] })).token;
+  const shop = await createToken('shop');
+  const other = await createToken('other');
+  const listAlerts = async (token: string) =>
+    (await running.node(1, token).call(api.listAlerts, {})).alerts.filter(({ code }) => code === 'JOB_SET_ASIDE');
+  await writeFiles(project.folder, { slow: '' });
+  const first = await startReplica('a', 'broken', shop);
+  const bad = await submit('import', shop);
+  await waitForLines('broken', 1);
+  await writeFiles(project.folder, { [bad]: '' });
+  rmSync(join(project.folder, 'slow'));
+  const good = await submit('import', shop);
+  const before = [...Array<string>(5).fill(`${bad} a`), `${good} a`];
+  expect(await waitForLines('broken', 6)).toEqual(before);
+  await until('the alert has begun', async () => (await listAlerts(shop)).length === 1);
+  expect(await listAlerts(other)).toEqual([]);
+  const foreign = running.node(1, other).call(api.redeliverSetAsideJobs, { group: 'broken', owner: 'shop' });
+  expect((await getRejection(foreign)).problem.code).toBe('SCOPE_MISSING');
+
+  first.child.kill('SIGTERM');
+  await first.ended;
+  rmSync(join(project.folder, bad));
+  await startReplica('b', 'broken', shop);
+  const das = async (...words: string[]) =>
+    (await project.start(['node', dasProgram, 'job', 'set-aside', ...words, '--owner', 'shop'], getAccess()).ended)
+      .stdout;
+  expect(await das('list')).toMatch(new RegExp(`broken +${bad} +set aside .* no address`));
+  expect(await das('redeliver', 'broken')).toBe('the group broken will get 1 job again\n');
+  await until('the alert has ended', async () => (await listAlerts(shop))[0]?.until !== undefined);
+  expect(await waitForLines('broken', 7)).toEqual([...before, `${bad} b`]);
 });

@@ -158,7 +158,7 @@ import { Cubes, CubesModule } from './cubes.module';
 class Squares {
   onEnded = (id: string): void => undefined;
   constructor(readonly das: Das, @InjectRemote(Cubes) readonly cubes: Remote<Cubes>) {}
-  @OnJobEnded()
+  @OnJobEnded({ everyReplica: true })
   handle(job: EndedJobView): void { this.onEnded(job.id); }
 }
 

@@ -84,3 +84,21 @@ it('a consumer group belongs to its user, and no other token and no lock can rea
   await rotated.call(api.commitGroupCursor, { ...held, release: true });
   expect(await ann[1].call(api.acquireGroupLease, next)).toEqual({ lease });
 });
+
+it('a consumer over REST sets a job aside, and finds it again when it is due', async () => {
+  const [rest, other] = await createUser('group-cy');
+  const group = 'mailer';
+  const held = { group, token: 'holder' };
+  await rest.call(api.createConsumerGroup, { group });
+  await rest.call(api.acquireGroupLease, held);
+  await rest.submit(submission);
+  const { id: job, cursor } = (await rest.call(api.listEndedJobs, { waitMs })).jobs[0]!;
+  const listDue = async () => (await rest.call(api.listSetAsideJobs, { group, due: true })).jobs;
+
+  await rest.call(api.setJobAside, { ...held, job, cursor, error: '\u0001'.repeat(1_000) });
+  expect((await rest.call(api.acquireGroupLease, held)).lease?.cursor).toBe(cursor);
+  expect(await listDue()).toEqual([]);
+  expect(await other.call(api.redeliverSetAsideJobs, { group, job })).toEqual({ jobs: 1 });
+  expect(await listDue()).toMatchObject([{ job }]);
+  expect(await rest.call(api.removeSetAsideJob, { group, job })).toEqual({ removed: true });
+});

@@ -17,6 +17,7 @@ import {
   type ProviderPoolOptions,
   createPoolModule,
 } from './nest/provider-pool.js';
+import { RunningListenersModule } from './nest/running-listeners.js';
 
 export { OnJobEnded, type OnJobEndedOptions } from './nest/on-job-ended.js';
 export { InjectJobs, type JobMethod, Jobs, getJobsToken } from './nest/jobs.js';
@@ -31,7 +32,7 @@ export interface DasModuleAsyncOptions
   extends Pick<ModuleMetadata, 'imports'>, Pick<FactoryProvider<DasModuleOptions>, 'inject' | 'useFactory'> {}
 
 /** Provides {@link Das} to all modules of an application. It connects at the start, and closes the client at the shutdown. */
-@Module({ providers: [PoolStarter, JobEndedHandlers] })
+@Module({ imports: [RunningListenersModule], providers: [PoolStarter, JobEndedHandlers] })
 export class DasModule implements OnApplicationShutdown {
   constructor(@Inject(Das) private readonly das: Das) {}
 

@@ -76,6 +76,7 @@ describe('a flag of several commands', () => {
     '--out': 'the folder for the secrets that the command creates',
     '--output-dir': 'the folder for the files of the job',
     '--overwrite': 'replace files in --output-dir',
+    '--owner': 'the user whose jobs the command uses',
     '--port': 'the REST port of this machine',
     '--role': 'the role of a node',
     '--sshlogin': 'machines to use over SSH',

@@ -5,6 +5,7 @@ import type { Bind } from '../context.js';
 import { changesHelp } from '../core/changes.js';
 import { suggest } from './command-tree.js';
 import { outputHelp, quietHelp, unorderedHelp, withItemsHelp } from './job-options.js';
+import { addSetAsideCommands } from './set-aside-commands.js';
 
 const states = jobStateSchema.options;
 const folderHelp =
@@ -106,4 +107,5 @@ function addJobGroup(program: Command, bound: Bind): void {
     .description('delete an ended job with its results and files')
     .option(...yesOption)
     .action(bound(async () => (await load()).deleteJob));
+  addSetAsideCommands(job, bound);
 }

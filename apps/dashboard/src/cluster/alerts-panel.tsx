@@ -42,6 +42,7 @@ const titles: Readonly<Record<AlertCode, (node: string) => string>> = {
   ATTEMPTS_FAIL: createTitle('attempts fail'),
   JOBS_FAIL: () => 'Many jobs fail',
   JOB_WAITS: () => 'A job waits',
+  JOB_SET_ASIDE: () => 'A handler of ended jobs fails',
   CLOCK_DIFFERS: () => 'Clocks differ',
   NETWORK_BLOCKED: () => 'Nodes cannot reach each other',
   ACCESS_UNSAFE: () => 'Access is unsafe',

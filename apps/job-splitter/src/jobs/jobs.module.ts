@@ -15,6 +15,7 @@ import { ResultsService } from './results/results.service.js';
 import { UnorderedResultsService } from './results/unordered-results.service.js';
 import { CommandOutputService } from './streams/command-output.service.js';
 import { ConsumerGroupsController } from './streams/consumer-groups.controller.js';
+import { SetAsideJobsController } from './streams/set-aside-jobs.controller.js';
 import { EndedJobsController } from './streams/ended-jobs.controller.js';
 import { EventsController } from './streams/events.controller.js';
 import { JobStreamService } from './streams/job-stream.service.js';
@@ -48,6 +49,7 @@ const services = [
     EventsController,
     EndedJobsController,
     ConsumerGroupsController,
+    SetAsideJobsController,
     OutputController,
     RunningController,
   ],

@@ -36,14 +36,19 @@ async function endJob(): Promise<string> {
 
 it('creates a group once, and gives its lease to one of the replicas that start together', async () => {
   const cursor = await endJob();
-  const created = await Promise.all([create(), create({}, other)]);
+  const filter = 'im\0port';
+  const created = await Promise.all([create({ filter }), create({ filter }, other)]);
   expect(created.filter(({ isNew }) => isNew)).toHaveLength(1);
   await endJob();
-  const filter = 'im\0port';
-  expect(await create({ filter })).toEqual({ isNew: false, filter: null });
   const leases = await Promise.all([acquire('a', { filter }), acquire('b', { filter }, other)]);
-  expect(leases.filter(Boolean)).toEqual([{ cursor, missed: 0, filter: null }]);
-  expect(await create()).toEqual({ isNew: false, filter });
+  expect(leases.filter(Boolean)).toEqual([{ cursor, missed: 0, filter }]);
+});
+
+it('keeps its filter, and gives no lease to a replica with another one', async () => {
+  await create({ filter: 'import' });
+  expect(await create({ filter: 'export' })).toEqual({ isNew: false, filter: 'import' });
+  for (const filter of ['export', null]) await expect(acquire('a', { filter })).rejects.toThrow('cannot change to');
+  expect(await acquire('b', { filter: 'import' })).toBeDefined();
 });
 
 it('lets only the last holder move the position, and only forward', async () => {

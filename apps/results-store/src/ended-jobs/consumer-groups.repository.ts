@@ -7,6 +7,7 @@ import {
   consumerGroupLimits,
   type createConsumerGroup,
   type deleteConsumerGroup,
+  describeGroupFilter,
 } from '@das/contracts';
 import { Injectable } from '@nestjs/common';
 import { Database, type Query } from '../database/database.service.js';
@@ -54,39 +55,30 @@ export class ConsumerGroupsRepository {
     });
   }
 
-  /** An expired position stays stored until the next commit, so that a repeated request reports it again. @throws Fault NOT_FOUND. */
+  /**
+   * An expired position stays stored until the next commit, so that a repeated request reports it again.
+   * @throws Fault NOT_FOUND, REQUEST_INVALID.
+   */
   acquireGroupLease(request: RequestOf<typeof acquireGroupLease>): Promise<ReplyOf<typeof acquireGroupLease>> {
     const { owner, group, token, filter } = request;
     return this.db.runTransaction(async (query) => {
       const row = await lockGroup(query, request);
       if (row === undefined)
         throw new Fault('NOT_FOUND', `the consumer group ${group} does not exist`, { hint: 'create it first' });
+      requireFilter(row, request);
       if (row.leftMs > 0 && row.holder !== token) return { leftMs: row.leftMs };
-      await query(
-        sql`update consumer_groups set holder = ${token}, used_at = ${nowMs}, filter = ${JSON.stringify(filter)} where ${isGroup(request)}`,
-      );
+      await query(sql`update consumer_groups set holder = ${token}, used_at = ${nowMs} where ${isGroup(request)}`);
       const stream = await readStream(query, owner);
       const no = Math.max(row.handled_no, stream.deletedNo);
-      const lease = { cursor: formatCursor(stream, no), missed: no - row.handled_no, filter: parseFilter(row) };
+      const lease = { cursor: formatCursor(stream, no), missed: no - row.handled_no, filter };
       return { lease, leftMs: leaseMs };
     });
   }
 
-  /**
-   * Accepts a lease that has expired if no other token has acquired it since. So a restart of the cluster need not repeat a handler.
-   * @throws Fault LOCK_LOST, CURSOR_EXPIRED.
-   */
+  /** @throws Fault LOCK_LOST, CURSOR_EXPIRED. */
   async commitGroupCursor(request: RequestOf<typeof commitGroupCursor>): Promise<ReplyOf<typeof commitGroupCursor>> {
-    const { owner, group, token, cursor, release } = request;
-    const no = cursor === undefined ? 0 : resolveCursor(await readStream(this.db.query, owner), cursor);
-    const changed = await this.db.query(
-      sql`update consumer_groups set handled_no = greatest(handled_no, ${no}), used_at = ${nowMs}, holder = ${release ? null : token}
-        where ${isGroup(request)} and holder = ${token} returning name`,
-    );
-    if (changed.length > 0) return {};
-    throw new Fault('LOCK_LOST', `this token does not hold the lease of the consumer group ${group}`, {
-      hint: 'acquire the lease again, and continue at the cursor in the reply',
-    });
+    await commitCursor(this.db.query, request);
+    return {};
   }
 
   /** @throws Fault LOCK_HELD. */
@@ -97,6 +89,7 @@ export class ConsumerGroupsRepository {
       const hint = 'stop the applications that use it, and try again';
       if (row.leftMs > 0) throw new Fault('LOCK_HELD', `the consumer group ${request.group} is in use`, { hint });
       await query(sql`delete from consumer_groups where ${isGroup(request)}`);
+      await query(sql`delete from set_aside_jobs where owner = ${request.owner} and group_name = ${request.group}`);
       return { deleted: true };
     });
   }
@@ -107,6 +100,33 @@ export class ConsumerGroupsRepository {
       sql`delete from consumer_groups where used_at < ${nowMs} - ${Math.round(keptMs) + extraKeptMs}`,
     );
   }
+}
+
+/**
+ * Accepts a lease that has expired if no other token has acquired it since. So a restart of the cluster need not repeat a handler.
+ * @throws Fault LOCK_LOST, CURSOR_EXPIRED.
+ */
+export async function commitCursor(query: Query, request: RequestOf<typeof commitGroupCursor>): Promise<void> {
+  const { owner, group, token, cursor, release } = request;
+  const no = cursor === undefined ? 0 : resolveCursor(await readStream(query, owner), cursor);
+  const changed = await query(
+    sql`update consumer_groups set handled_no = greatest(handled_no, ${no}), used_at = ${nowMs}, holder = ${release ? null : token}
+      where ${isGroup(request)} and holder = ${token} returning name`,
+  );
+  if (changed.length > 0) return;
+  throw new Fault('LOCK_LOST', `this token does not hold the lease of the consumer group ${group}`, {
+    hint: 'acquire the lease again, and continue at the cursor in the reply',
+  });
+}
+
+/** Two filters would share one position, so each holder would skip the jobs of the other. */
+function requireFilter(row: Row, { group, filter }: RequestOf<typeof acquireGroupLease>): void {
+  if (parseFilter(row) === filter) return;
+  throw new Fault(
+    'REQUEST_INVALID',
+    `the consumer group ${group} handles ${describeGroupFilter(parseFilter(row))}, and cannot change to ${describeGroupFilter(filter)}`,
+    { field: 'filter', hint: 'send the filter of the group, or create a new group for the new filter' },
+  );
 }
 
 async function lockGroup(query: Query, key: GroupKey): Promise<Row | undefined> {

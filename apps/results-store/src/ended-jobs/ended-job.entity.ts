@@ -33,3 +33,14 @@ export class ConsumerGroupEntity {
   @Column('text') filter!: string;
   @Column('text', { nullable: true }) holder!: string | null;
 }
+
+/** A job for which the handler of a group keeps failing. The row counts only while the job exists. */
+@Entity('set_aside_jobs')
+export class SetAsideJobEntity {
+  @Column('bigint') set_aside_at!: number;
+  @Column('boolean') is_due!: boolean;
+  @PrimaryColumn('text') owner!: string;
+  @PrimaryColumn('text') group_name!: string;
+  @PrimaryColumn('text') job!: JobId;
+  @Column('text') error!: string;
+}

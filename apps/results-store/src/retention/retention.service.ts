@@ -2,6 +2,7 @@ import type { JobId } from '@das/kernel';
 import { Injectable } from '@nestjs/common';
 import { ConsumerGroupsRepository } from '../ended-jobs/consumer-groups.repository.js';
 import { EndedJobsRepository } from '../ended-jobs/ended-jobs.repository.js';
+import { SetAsideJobsRepository } from '../ended-jobs/set-aside-jobs.repository.js';
 import { EventsRepository } from '../events/events.repository.js';
 import { JobSearchRepository } from '../jobs/job-search.repository.js';
 import { LocksRepository } from '../locks/locks.repository.js';
@@ -17,6 +18,7 @@ export class RetentionService {
     private readonly events: EventsRepository,
     private readonly endedJobs: EndedJobsRepository,
     private readonly groups: ConsumerGroupsRepository,
+    private readonly setAside: SetAsideJobsRepository,
     private readonly metrics: MetricsRepository,
     private readonly search: JobSearchRepository,
   ) {}
@@ -33,6 +35,7 @@ export class RetentionService {
     await this.events.deleteOldEvents(stop);
     await this.endedJobs.deleteOldEnds(keptMs, stop);
     await this.groups.deleteUnusedGroups(keptMs);
+    await this.setAside.deleteOrphans();
     // Without this, the increments would pile up in a cluster that Prometheus never reads.
     await this.metrics.updateMetrics();
     await this.search.mergeCounts();

@@ -5,6 +5,7 @@ import {
   type MissingServices,
   alertCodes,
   clusterEvents,
+  countSetAsideJobs,
   parsePolicy,
   readPolicies,
 } from '@das/contracts';
@@ -14,7 +15,7 @@ import { BUS, CLOCK, EVENT_LOG, LOGGER, type Logger, NODE_ID } from '@das/platfo
 import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
 import { AlertRegistry, type Problem } from '../core/alerts/alert-registry.js';
 import { checkCodes, findCheckProblems } from '../core/alerts/cluster-checks.js';
-import { findProblems } from '../core/alerts/find-problems.js';
+import { findProblems, toSetAsideProblem } from '../core/alerts/find-problems.js';
 import { TelemetryView } from '../core/view.js';
 import { ReporterService } from '../reporter.service.js';
 import { AlertExchange } from './alert-exchange.js';
@@ -28,15 +29,18 @@ const checkMs = 1_000;
 const storeMs = 5_000;
 /** Interval between two reads of the policies (ms). */
 const policiesMs = 10_000;
-/** Interval between two checks of the standbys and the servers of NATS (ms). */
-const survivalMs = 10_000;
+/** Interval between two checks of the standbys, the servers of NATS and the consumer groups (ms). */
+const slowCheckMs = 10_000;
 /** Interval between two runs of the checks that `das doctor` also prints (ms). */
 const examineMs = 600_000;
 
 /** Alerts that each node publishes about itself, because only the affected node notices the problem. */
 const ownCodes: readonly AlertCode[] = ['BUS_UNAVAILABLE'];
 const survivalCodes: readonly AlertCode[] = ['REDUNDANCY_LOST'];
-const clusterCodes = alertCodes.filter((code) => ![...ownCodes, ...checkCodes, ...survivalCodes].includes(code));
+const groupCodes: readonly AlertCode[] = ['JOB_SET_ASIDE'];
+const clusterCodes = alertCodes.filter(
+  (code) => ![...ownCodes, ...checkCodes, ...survivalCodes, ...groupCodes].includes(code),
+);
 
 /**
  * Finds problems and reports them as alerts. {@link Reporter} selects one node that reports the problems of the whole cluster. This node
@@ -77,7 +81,7 @@ export class AlertMonitorService implements OnApplicationBootstrap, OnApplicatio
     this.#stops.push(
       ...(this.reporter.isWorker ? [] : await this.#exchange.start()),
       this.clock.callEvery(checkMs, () => this.#check()),
-      this.clock.callEvery(survivalMs, () => void this.#examineSurvival()),
+      this.clock.callEvery(slowCheckMs, () => void Promise.all([this.#examineSurvival(), this.#examineGroups()])),
       this.clock.callEvery(examineMs, () => void this.#examine()),
     );
     if (this.reporter.isWorker) return;
@@ -136,7 +140,7 @@ export class AlertMonitorService implements OnApplicationBootstrap, OnApplicatio
 
   /** Called when this node starts to report for the cluster. Continues the alerts of the node that reported before. */
   #takeOver(): void {
-    this.#book.takeOver([...clusterCodes, ...survivalCodes], this.clock.now());
+    this.#book.takeOver([...clusterCodes, ...survivalCodes, ...groupCodes], this.clock.now());
     this.#store.restart(this.read().filter(({ code, until }) => code === 'JOB_WAITS' && until === undefined));
     this.#storeAskedAt = -Infinity;
     this.#services = undefined;
@@ -173,6 +177,12 @@ export class AlertMonitorService implements OnApplicationBootstrap, OnApplicatio
     if (judged === undefined) return;
     const text = `the cluster does not survive the loss of another machine: ${judged.losses.join('; ')}`.slice(0, 900);
     this.#update(survivalCodes, judged.losses.length === 0 ? [] : [{ code: 'REDUNDANCY_LOST', text }]);
+  }
+
+  async #examineGroups(): Promise<void> {
+    if (!this.#isReporter) return;
+    const reply = await this.bus.request(countSetAsideJobs, {}, { once: true }).catch(() => undefined);
+    if (reply) this.#update(groupCodes, reply.body.groups.map(toSetAsideProblem));
   }
 
   #update(codes: readonly AlertCode[], problems: readonly Problem[]): void {

@@ -4,6 +4,7 @@ import {
   clusterActivity,
   clusterEvents,
   coordinator,
+  countSetAsideJobs,
   currentTerm,
   examineReplication,
   executorHeartbeat,
@@ -266,6 +267,23 @@ describe('alerts', () => {
     expect(await codes()).not.toContain('JOB_WAITS');
     await pass(15, [a]);
     expect(await codes()).toContain('JOB_WAITS');
+  });
+
+  it('reports a group with set-aside jobs until they are gone, also while the store does not reply', async () => {
+    const groups = [{ owner: 'ann', group: 'mail', jobs: 3, first: 'j-1' as JobId }];
+    await start(a);
+    const stop = await bus.handle(countSetAsideJobs, async () => ({ groups }));
+    await pass(25, [a]);
+    const text = expect.stringMatching(
+      /group mail has set aside job j-1 and 2 more.*das job set-aside list --owner ann/,
+    ) as string;
+    expect((await bus.request(clusterActivity, {})).body.alerts).toMatchObject([{ job: 'j-1', text }]);
+    stop();
+    await pass(40, [a]);
+    expect(await codes()).toEqual(['JOB_SET_ASIDE']);
+    await bus.handle(countSetAsideJobs, async () => ({ groups: [] }));
+    await pass(30, [a]);
+    expect(await codes()).toEqual(['JOB_SET_ASIDE ended']);
   });
 
   it('does not report a paused job', async () => {

@@ -103,6 +103,7 @@ export const alertCodes = [
   'ATTEMPTS_FAIL',
   'JOBS_FAIL',
   'JOB_WAITS',
+  'JOB_SET_ASIDE',
   'CLOCK_DIFFERS',
   'NETWORK_BLOCKED',
   'ACCESS_UNSAFE',

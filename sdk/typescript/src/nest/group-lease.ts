@@ -24,7 +24,7 @@ export class GroupLease {
 
   constructor(
     private readonly context: SourceContext,
-    private readonly group: string,
+    readonly group: string,
   ) {
     context.signal.addEventListener('abort', this.#end);
   }

@@ -1,14 +1,11 @@
 import { hasCode } from '@das/api-client';
-import { type ReplyOf, api, consumerGroupLimits } from '@das/contracts';
-import { EndedJobs } from '../ended-jobs.js';
+import { type ReplyOf, api, consumerGroupLimits, describeGroupFilter } from '@das/contracts';
+import { GroupJobs } from './group-jobs.js';
 import { GroupLease } from './group-lease.js';
 import { type JobEndedEvent, type JobEndedSource, describeHandler } from './job-ended-listener.js';
 import type { SourceContext } from './stream-source.js';
 
 type Grant = NonNullable<ReplyOf<typeof api.acquireGroupLease>['lease']>;
-
-const describeFilter = (filter: string | null): string =>
-  filter === null ? 'all jobs' : `the jobs with the name ${JSON.stringify(filter)}`;
 
 /** The jobs of a consumer group (ADR 33). It yields jobs only while this replica has the lease. */
 export class GroupSource implements JobEndedSource {
@@ -28,9 +25,10 @@ export class GroupSource implements JobEndedSource {
     const { isNew, filter } = await this.#create('now');
     if (isNew) log.log(`${this.#subject} has created its group, which begins with the jobs that end from now on`);
     if (filter === this.#filter) return;
-    log.warn(
-      `${this.#subject} wants ${describeFilter(this.#filter)}, but its group has handled ${describeFilter(filter)}. ` +
-        'The filter of the replica with the lease applies, and skipped jobs do not come again. To miss none, give the new filter a new group.',
+    throw new Error(
+      `its group handles ${describeGroupFilter(filter)}, and cannot change to ${describeGroupFilter(this.#filter)}, ` +
+        'because old and new replicas would skip the jobs of each other. Give the handler a new group. ' +
+        'If jobs with the old name can still end, keep a handler with the old group and name until they have.',
     );
   }
 
@@ -53,14 +51,7 @@ export class GroupSource implements JobEndedSource {
     const grant = await this.#acquire(lease);
     this.#report(grant);
     lease.hold(grant.cursor);
-    for await (const job of new EndedJobs(this.context.connection, { cursor: grant.cursor, signal: lease.signal })) {
-      const save = (): Promise<void> => {
-        lease.pass(job.cursor);
-        return lease.renew();
-      };
-      yield { ...job, claim: { confirm: () => lease.confirm(), save } };
-      lease.pass(job.cursor);
-    }
+    yield* new GroupJobs(this.context.connection, lease).read(grant.cursor);
   }
 
   async #acquire({ token, signal }: GroupLease): Promise<Grant> {
@@ -86,26 +77,26 @@ export class GroupSource implements JobEndedSource {
     const { connection, signal } = this.context;
     const request = { group: this.group, filter: this.#filter, begin };
     try {
-      return await connection.run(signal, (stop) =>
-        connection.call(api.createConsumerGroup, request, { signal: stop.signal }),
-      );
+      return await connection.run(signal, async (stop) => {
+        // On a node without this operation, the group would never get a job.
+        await connection.call(api.listSetAsideJobs, { group: this.group, limit: 1 }, { signal: stop.signal });
+        return connection.call(api.createConsumerGroup, request, { signal: stop.signal });
+      });
     } catch (cause) {
       if (!hasCode(cause, 'NOT_FOUND')) throw cause;
       throw new Error(
-        `the node ${connection.current} has no consumer groups; upgrade all nodes to the version of this client`,
+        `the node ${connection.current} is too old for the consumer groups of this client; upgrade all nodes to its version`,
         { cause },
       );
     }
   }
 
-  #report({ missed, filter }: Grant): void {
+  #report({ missed }: Grant): void {
     const { log } = this.context;
     if (missed > 0)
       log.error(
         `${this.#subject} continues at the oldest job, because its position has expired. ` +
           `The cluster has deleted ${missed} of the ended jobs before the group has reached them.`,
       );
-    if (filter !== this.#filter)
-      log.warn(`${this.#subject} now handles ${describeFilter(this.#filter)} instead of ${describeFilter(filter)}`);
   }
 }

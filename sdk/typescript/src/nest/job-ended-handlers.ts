@@ -1,30 +1,27 @@
-import { withTimeout } from '@das/kernel';
 import { SystemClock } from '@das/platform/clock';
-import { Inject, Injectable, Logger, type OnApplicationBootstrap, type OnModuleDestroy } from '@nestjs/common';
+import { Inject, Injectable, Logger, type OnApplicationBootstrap } from '@nestjs/common';
 import { MetadataScanner, ModulesContainer } from '@nestjs/core';
 import { Das } from '../das.js';
 import { GroupSource } from './group-source.js';
-import { type JobEndedHandler, JobEndedListener, type JobEndedSource } from './job-ended-listener.js';
+import { type JobEndedHandler, JobEndedListener, type JobEndedSource, describeHandler } from './job-ended-listener.js';
 import { checkGroups, checkOptions } from './job-ended-options.js';
 import { LocalConnection } from './local/local-connection.js';
 import { ON_JOB_ENDED } from './on-job-ended.js';
+import { RunningListeners } from './running-listeners.js';
 import { StreamSource } from './stream-source.js';
-
-/** Maximum time for which the shutdown waits for running handlers (ms). */
-const shutdownMs = 10_000;
 
 type Methods = Record<string, JobEndedHandler['handle']>;
 
 /** Finds the methods with `@OnJobEnded()`, and runs a listener for each of them while the application runs. */
 @Injectable()
-export class JobEndedHandlers implements OnApplicationBootstrap, OnModuleDestroy {
+export class JobEndedHandlers implements OnApplicationBootstrap {
   readonly #clock = new SystemClock();
   readonly #log = new Logger('OnJobEnded');
-  readonly #running: { readonly stop: AbortController; readonly ended: Promise<void> }[] = [];
 
   constructor(
     @Inject(Das) private readonly das: Das,
     @Inject(ModulesContainer) private readonly modules: ModulesContainer,
+    @Inject(RunningListeners) private readonly running: RunningListeners,
   ) {}
 
   /** No listener starts unless all can, so that an application whose start has failed can exit. */
@@ -34,18 +31,11 @@ export class JobEndedHandlers implements OnApplicationBootstrap, OnModuleDestroy
     const listeners = handlers.map((handler) => {
       const stop = new AbortController();
       const source = this.#createSource(handler, stop.signal);
-      return { stop, listener: new JobEndedListener(handler, source, stop.signal, this.#clock, this.#log) };
+      const listener = new JobEndedListener(handler, source, stop.signal, this.#clock, this.#log);
+      return { subject: describeHandler(handler), stop, listener };
     });
     await Promise.all(listeners.map(({ listener }) => listener.open()));
-    for (const { stop, listener } of listeners) this.#running.push({ stop, ended: listener.run() });
-  }
-
-  async onModuleDestroy(): Promise<void> {
-    for (const { stop } of this.#running) stop.abort();
-    await withTimeout(this.#clock, shutdownMs, Promise.all(this.#running.map(({ ended }) => ended)), () => {
-      this.#log.warn(`a handler has not finished within ${shutdownMs / 1_000} s, so its group will get the job again`);
-      return [];
-    });
+    for (const { listener, ...rest } of listeners) this.running.add({ ...rest, ended: listener.run() });
   }
 
   #createSource(handler: JobEndedHandler, signal: AbortSignal): JobEndedSource {
@@ -73,10 +63,10 @@ export class JobEndedHandlers implements OnApplicationBootstrap, OnModuleDestroy
   #listHandlers(instance: Methods): JobEndedHandler[] {
     const prototype = Object.getPrototypeOf(instance) as Methods | null;
     return new MetadataScanner().getAllMethodNames(prototype).flatMap((key) => {
-      const options: unknown = Reflect.getMetadata(ON_JOB_ENDED, prototype![key]!);
-      if (options === undefined) return [];
+      const metadata = Reflect.getMetadata(ON_JOB_ENDED, prototype![key]!) as { options: unknown } | undefined;
+      if (metadata === undefined) return [];
       const label = `${instance.constructor.name}.${key}`;
-      return { ...checkOptions(label, options), label, handle: (job) => instance[key]!(job) };
+      return { ...checkOptions(label, metadata.options), label, handle: (job) => instance[key]!(job) };
     });
   }
 }

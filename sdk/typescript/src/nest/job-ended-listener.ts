@@ -6,14 +6,16 @@ import type { OnJobEndedOptions } from './on-job-ended.js';
 
 /** The pause after a failure doubles from the first to the second value (ms). */
 const pauseMs = { first: 1_000, max: 60_000 };
+/** Number of calls of a handler for one job. With their pauses, they delay the later jobs by 15 s. */
+const triesMax = 5;
 
 export type ListenerLog = Pick<LoggerService, 'error' | 'warn' | 'log'>;
 
 /** A method with `@OnJobEnded()`. `label` has its class and its own name. */
-export interface JobEndedHandler extends OnJobEndedOptions {
+export type JobEndedHandler = OnJobEndedOptions & {
   readonly label: string;
   readonly handle: (job: EndedJobView) => unknown;
-}
+};
 
 /** The right of one replica to handle a job. */
 export interface JobClaim {
@@ -21,6 +23,10 @@ export interface JobClaim {
   confirm(): Promise<boolean>;
   /** Records that the job is handled. */
   save(): Promise<void>;
+  /** Records that the job is not meant for the handler. */
+  skip(): Promise<void> | void;
+  /** Records that the handler has failed for the job, so that a user can deliver it again. */
+  setAside(error: string): Promise<void>;
 }
 
 /** An ended job. It has a claim if replicas share the source. */
@@ -66,19 +72,40 @@ export class JobEndedListener {
 
   /** Returns false if the abort has come before the job was finished. */
   async #deliver({ id, view, claim }: JobEndedEvent): Promise<boolean> {
-    const { name, handle } = this.handler;
-    if (view === undefined) {
+    const { name } = this.handler;
+    if (view === undefined)
       this.log.warn(`${describeHandler(this.handler)} skips job ${id}, which was deleted before its end was handled`);
-      return true;
+    if (view !== undefined && (name === undefined || view.name === name))
+      return this.#handle(view as EndedJobView, claim);
+    await claim?.skip();
+    return true;
+  }
+
+  /** Only errors of the handler use up its tries, so an outage of the cluster sets no job aside. */
+  async #handle(job: EndedJobView, claim: JobClaim | undefined): Promise<boolean> {
+    for (let tries = 1; ; tries++) {
+      let isMine = true;
+      await this.#repeat('cannot renew its lease', async () => (isMine = (await claim?.confirm()) ?? true));
+      if (this.signal.aborted) return false;
+      if (!isMine) return true;
+      try {
+        await this.handler.handle(job);
+        break;
+      } catch (thrown) {
+        if (tries === triesMax) return this.#giveUp(job, claim, thrown);
+        await this.#pauseAfter(`failed for job ${job.id}`, thrown, tries - 1);
+        if (this.signal.aborted) return false;
+      }
     }
-    if (name !== undefined && view.name !== name) return true;
-    const isFinished = await this.#repeat(`failed for job ${id}`, async () => {
-      if ((await claim?.confirm()) === false) return;
-      this.signal.throwIfAborted();
-      await handle(view as EndedJobView);
-    });
-    if (isFinished) await this.#repeat(`cannot save its cursor behind job ${id}`, () => claim?.save());
-    return isFinished;
+    return this.#repeat(`cannot record that job ${job.id} is handled`, () => claim?.save());
+  }
+
+  #giveUp({ id }: EndedJobView, claim: JobClaim | undefined, thrown: unknown): Promise<boolean> {
+    const next = claim
+      ? `the job is set aside; after you have fixed the cause, run das job set-aside redeliver ${this.handler.group} ${id}`
+      : 'this replica skips the job';
+    this.#report(`failed ${triesMax} times for job ${id}`, thrown, next);
+    return this.#repeat(`cannot set job ${id} aside`, () => claim?.setAside(getErrorMessage(thrown)));
   }
 
   /** Repeats `act` until it succeeds, and logs each failure. Returns false if the abort comes first. */
@@ -92,13 +119,24 @@ export class JobEndedListener {
         if (this.signal.aborted && thrown === this.signal.reason) return false;
         // A stream that has worked for a long time does not inherit the pause of an earlier outage.
         if (this.clock.monotonic() - began > pauseMs.max) failures = 0;
-        const waitMs = getBackoffMs(pauseMs.first, failures, pauseMs.max);
-        const next = this.signal.aborted ? 'the application is closing' : `trying again in ${waitMs / 1_000} s`;
-        const stack = thrown instanceof Error ? thrown.stack : undefined;
-        this.log.error(`${describeHandler(this.handler)} ${failure}: ${getErrorMessage(thrown)}; ${next}`, stack);
-        await sleep(this.clock, waitMs, this.signal);
+        await this.#pauseAfter(failure, thrown, failures);
       }
       if (this.signal.aborted) return false;
     }
+  }
+
+  async #pauseAfter(failure: string, thrown: unknown, earlierFailures: number): Promise<void> {
+    const waitMs = getBackoffMs(pauseMs.first, earlierFailures, pauseMs.max);
+    this.#report(
+      failure,
+      thrown,
+      this.signal.aborted ? 'the application is closing' : `trying again in ${waitMs / 1_000} s`,
+    );
+    await sleep(this.clock, waitMs, this.signal);
+  }
+
+  #report(failure: string, thrown: unknown, next: string): void {
+    const stack = thrown instanceof Error ? thrown.stack : undefined;
+    this.log.error(`${describeHandler(this.handler)} ${failure}: ${getErrorMessage(thrown)}; ${next}`, stack);
   }
 }

@@ -1,6 +1,6 @@
 import type { HttpInit } from '@das/api-client';
 import { FakeClock } from '@das/testing';
-import { Controller, Injectable, Scope, type Type } from '@nestjs/common';
+import { Controller, Global, Injectable, Module, Scope, type Type } from '@nestjs/common';
 import { Test } from '@nestjs/testing';
 import { Connection } from '../connection.js';
 import { Das } from '../das.js';
@@ -14,6 +14,7 @@ interface GroupRequest {
   readonly begin: string;
   readonly cursor?: string;
   readonly release?: boolean;
+  readonly error?: string;
 }
 
 const refuse = (status: number, code: string) =>
@@ -27,6 +28,9 @@ class FakeCluster extends Connection {
   group: { no: number; filter: string | null; holder?: string | undefined } | undefined;
   hasGroups = true;
   commits = 0;
+  /** The errors of the set-aside jobs. */
+  readonly setAside = new Map<string, string>();
+  readonly due = new Set<string>();
   /** Called before a request that waits is handled. */
   onWait: (node: string) => void = () => undefined;
 
@@ -34,14 +38,15 @@ class FakeCluster extends Connection {
     super(['http://a', 'http://b'], { discover: false }, clock);
   }
 
-  override async request(url: string, { signal, body }: HttpInit): Promise<Response> {
+  override async request(url: string, { method, signal, body }: HttpInit): Promise<Response> {
     const { host, pathname, searchParams: query } = new URL(url);
     if (body !== undefined) return this.#serveGroup(pathname, JSON.parse(body as string) as GroupRequest, signal);
+    if (pathname !== '/v1/ended-jobs') return this.#serveSetAside(method, pathname.split('/').at(-1)!);
     const after = query.get('after')!;
     const from = after === 'now' ? this.names.length : Number(after === 'oldest' ? 0 : after.slice(2));
     if (query.get('limit') === '0') return Response.json({ jobs: [], cursor: `c-${from}` });
     this.onWait(host);
-    await until(() => this.names.length > from || signal?.aborted === true);
+    await until(() => this.names.length > from || this.due.size > 0 || signal?.aborted === true);
     signal?.throwIfAborted();
     if (from < this.deletedNo) return refuse(410, 'CURSOR_EXPIRED');
     const jobs = this.names.map((name, n) => {
@@ -51,12 +56,23 @@ class FakeCluster extends Connection {
     return Response.json({ jobs: jobs.slice(from), cursor: `c-${jobs.length}` });
   }
 
+  #serveSetAside(method: string | undefined, id: string): Response {
+    if (!this.hasGroups) return refuse(404, 'NOT_FOUND');
+    if (id === 'set-aside-jobs') return Response.json({ jobs: [...this.due].map((job) => ({ job })) });
+    if (method !== 'DELETE') return Response.json({ id, name: 'import' });
+    this.due.delete(id);
+    return Response.json({ removed: this.setAside.delete(id) });
+  }
+
   async #serveGroup(path: string, request: GroupRequest, signal: HttpInit['signal']): Promise<Response> {
     const { group } = this;
     if (!this.hasGroups || (group === undefined && path.endsWith('/lease'))) return refuse(404, 'NOT_FOUND');
-    if (path.endsWith('/commit')) {
+    if (path.endsWith('/commit') || request.error !== undefined) {
       if (group?.holder !== request.token) return refuse(409, 'LOCK_LOST');
       this.commits++;
+      const job = path.split('/').at(-1)!;
+      if (request.error !== undefined) this.setAside.set(job, request.error);
+      this.due.delete(job);
       if (request.cursor) group.no = Number(request.cursor.slice(2));
       if (request.release) group.holder = undefined;
       return Response.json({});
@@ -71,7 +87,7 @@ class FakeCluster extends Connection {
     }
     const no = Math.max(group.no, this.deletedNo);
     const lease = { cursor: `c-${no}`, missed: no - group.no, filter: group.filter };
-    Object.assign(group, { holder: request.token, filter: request.filter });
+    group.holder = request.token;
     return Response.json({ lease });
   }
 }
@@ -79,6 +95,9 @@ class FakeCluster extends Connection {
 async function until(isMet: () => boolean): Promise<void> {
   while (!isMet()) await new Promise((resolve) => setImmediate(resolve));
 }
+
+afterEach(() => jest.useRealTimers());
+const useFakeTimers = () => jest.useFakeTimers({ doNotFake: ['setImmediate', 'nextTick', 'queueMicrotask'] });
 
 let cluster: FakeCluster;
 let handled: string[];
@@ -122,6 +141,11 @@ async function startSlowHandler(): Promise<() => void> {
   cluster.names = ['import', 'import'];
   await until(() => handled.length === 1);
   return finish;
+}
+
+/** Lets the pauses between the tries pass, until `isMet`. The listeners use the timers of the process. */
+async function passPauses(isMet: () => boolean): Promise<void> {
+  await until(() => (jest.advanceTimersByTime(1_000), isMet()));
 }
 
 describe('das.endedJobs', () => {
@@ -186,17 +210,13 @@ describe('@OnJobEnded', () => {
     await app.close();
   });
 
-  it('reports a changed filter and an expired position, and continues at the oldest job', async () => {
-    Object.assign(cluster, { group: { no: 0, filter: null }, names: ['import', 'import'], deletedNo: 1 });
+  it('reports an expired position, and continues at the oldest job', async () => {
+    Object.assign(cluster, { group: { no: 0, filter: 'import' }, names: ['import', 'import'], deletedNo: 1 });
     const app = await start();
     await until(() => cluster.group?.no === 2);
     await app.close();
     expect(handled).toEqual(['j-2']);
-    expect(logged).toEqual([
-      expect.stringMatching(/^warn .* wants the jobs with the name "import", but its group has handled all jobs/),
-      expect.stringMatching(/^error .* its position has expired. The cluster has deleted 1 of/),
-      expect.stringMatching(/^warn .* now handles the jobs with the name "import" instead of all jobs/),
-    ]);
+    expect(logged).toEqual([expect.stringMatching(/^error .* its position has expired. The cluster has deleted 1 of/)]);
   });
 
   it('creates its group again at the oldest job if a restore has removed it', async () => {
@@ -210,9 +230,9 @@ describe('@OnJobEnded', () => {
     expect(logged[1]).toMatch(/^error .* the cluster no longer had its group/);
   });
 
-  it('gives each replica the later jobs with its name if it has no group', async () => {
+  it('gives each replica the later jobs with its name with everyReplica', async () => {
     cluster.names = ['import'];
-    const Live = defineMailer({ name: 'import' });
+    const Live = defineMailer({ everyReplica: true, name: 'import' });
     const alias = { provide: 'alias', useExisting: Live };
     @Controller()
     class Page extends Live {}
@@ -224,7 +244,9 @@ describe('@OnJobEnded', () => {
   });
 
   it.each([
-    [{ cursorStore: 'store' }, 'cursorStore, which no longer exists; replace it by a group'],
+    [{ name: 'import' }, /exactly one of .* With { group: .* With { everyReplica: true }/],
+    [{ group: 'mail', everyReplica: true }, 'needs exactly one of'],
+    [{ everyReplica: false }, 'an invalid everyReplica'],
     [{ groups: 'mail' }, 'the unknown option groups'],
     [{ group: undefined }, 'an invalid group'],
     [{ name: '' }, 'an invalid name'],
@@ -238,7 +260,89 @@ describe('@OnJobEnded', () => {
     await expect(start({ providers: [defineMailer(), defineMailer()] })).rejects.toThrow('have the same group mail');
     await expect(start({ providers: [perRequest] })).rejects.toThrow('has no single instance');
     cluster.hasGroups = false;
-    await expect(start()).rejects.toThrow('has no consumer groups; upgrade all nodes');
+    await expect(start()).rejects.toThrow('is too old for the consumer groups of this client; upgrade all nodes');
+  });
+
+  it('does not start without options, or with another name than its group', async () => {
+    class Bare {
+      send(): void {}
+    }
+    OnJobEnded(undefined as never)(Bare.prototype, 'send', Object.getOwnPropertyDescriptor(Bare.prototype, 'send')!);
+    await expect(start({ providers: [Bare] })).rejects.toThrow('Bare.send needs exactly one of');
+    Object.assign(cluster, { group: { no: 0, filter: 'export' }, names: ['export'] });
+    await expect(start()).rejects.toThrow(/handles the jobs with the name "export", and cannot change .* a new group/);
+    expect(cluster.group).toEqual({ no: 0, filter: 'export' });
+  });
+
+  it('sets a job aside after five tries, handles the later ones, and handles it once when it is due', async () => {
+    useFakeTimers();
+    const app = await start();
+    onJob = ({ id }) => (id === 'j-1' ? Promise.reject(new Error('x'.repeat(2_000))) : undefined);
+    cluster.names = ['import', 'import'];
+    await passPauses(() => cluster.group?.no === 2 || handled.length > 6);
+    expect(handled.splice(0)).toEqual([...Array<string>(5).fill('j-1'), 'j-2']);
+    expect([...cluster.setAside]).toEqual([['j-1', 'x'.repeat(1_000)]]);
+    expect(logged.at(-1)).toContain('run das job set-aside redeliver mail j-1');
+    cluster.due.add('j-1');
+    await passPauses(() => cluster.due.size === 0);
+    expect({ tries: handled.splice(0).length, left: cluster.setAside.size }).toEqual({ tries: 5, left: 1 });
+    onJob = () => undefined;
+    cluster.due.add('j-1');
+    await until(() => cluster.setAside.size === 0);
+    await app.close();
+    expect(handled).toEqual(['j-1']);
+  });
+
+  it('skips a job after five tries with everyReplica', async () => {
+    useFakeTimers();
+    const app = await start({ providers: [defineMailer({ everyReplica: true })] });
+    onJob = ({ id }) => (id === 'j-1' ? Promise.reject(new Error('broken')) : undefined);
+    cluster.names = ['import', 'import'];
+    await passPauses(() => handled.length >= 6);
+    await app.close();
+    expect(handled).toEqual([...Array<string>(5).fill('j-1'), 'j-2']);
+  });
+
+  it('keeps a due job for the next holder if it loses the lease between two tries', async () => {
+    useFakeTimers();
+    cluster.setAside.set('j-9', 'broken');
+    cluster.due.add('j-9');
+    onJob = () => Promise.reject(new Error('broken'));
+    const app = await start();
+    await until(() => logged.length === 1);
+    cluster.group!.holder = 'another';
+    cluster.clock.advance(5_000);
+    await until(() => logged.length === 2);
+    let rounds = 0;
+    await passPauses(() => ++rounds > 100);
+    await app.close();
+    expect({ handled, due: [...cluster.due] }).toEqual({ handled: ['j-9'], due: ['j-9'] });
+  });
+
+  it('waits for a slow handler before any shutdown hook, so the next replica does not repeat it', async () => {
+    useFakeTimers();
+    const steps: string[] = [];
+    const defineDatabase = () => ({ provide: Symbol(), useValue: { onModuleDestroy: () => steps.push('closed') } });
+    @Module({ providers: [defineDatabase()] })
+    class Feature {}
+    @Global()
+    @Module({ providers: [defineDatabase()] })
+    class Shared {}
+    const imports = [Shared, DasModule.forRoot(), Feature];
+    const first = await start({ imports, providers: [defineMailer(), defineDatabase()] });
+    const finish = await startSlowHandler();
+    const closing = first.close();
+    let seconds = 0;
+    await passPauses(() => ++seconds > 100);
+    steps.push('written');
+    finish();
+    await closing;
+    expect(steps).toEqual(['written', 'closed', 'closed', 'closed']);
+    const second = await start();
+    await until(() => cluster.group?.no === 2);
+    await second.close();
+    expect(handled).toEqual(['j-1', 'j-2']);
+    expect(logged).toEqual([expect.stringMatching(/^warn Mailer.send .* the shutdown continues to wait/)]);
   });
 
   it('logs and repeats a failed read, handler or save, and skips no job', async () => {
@@ -248,7 +352,8 @@ describe('@OnJobEnded', () => {
     };
     async function* read() {
       await failOnce('read');
-      yield { id: 'j-1', view: {} as EndedJobView, claim: { confirm: async () => true, save: () => failOnce('save') } };
+      const claim = { confirm: async () => true, save: () => failOnce('save'), skip: jest.fn(), setAside: jest.fn() };
+      yield { id: 'j-1', view: { id: 'j-1' } as EndedJobView, claim };
     }
     const handler = { label: 'Mails.send', group: 'mail', handle: () => failOnce('handle') };
     const source = { open: async () => undefined, read };

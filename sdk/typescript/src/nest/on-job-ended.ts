@@ -1,29 +1,40 @@
 import { SetMetadata } from '@nestjs/common';
 import type { EndedJobView } from '../ended-jobs.js';
 
-/** The options of {@link OnJobEnded}. */
-export interface OnJobEndedOptions {
+interface GroupOptions {
   /**
    * The name of a consumer group: 1 to 128 letters, digits, `.`, `_`, `:` or `-`. The cluster stores its position, and one replica at a time
-   * handles its jobs, including those that ended while no replica ran. Without it, each replica gets the jobs that end while it runs.
+   * handles its jobs, including those that ended while no replica ran.
    */
-  readonly group?: string;
-  /** The method gets only the jobs with exactly this name. Default: all jobs. */
-  readonly name?: string;
+  readonly group: string;
+  readonly everyReplica?: never;
 }
 
-/** The key of the metadata that has the options of a handler. @internal */
+interface EveryReplicaOptions {
+  /** Each replica gets the jobs that end while it runs. This suits the state of one process, such as a cache. */
+  readonly everyReplica: true;
+  readonly group?: never;
+}
+
+/** The options of {@link OnJobEnded}. They need either `group` or `everyReplica`. */
+export type OnJobEndedOptions = (GroupOptions | EveryReplicaOptions) & {
+  /** The method gets only the jobs with exactly this name. A group cannot change it. Default: all jobs. */
+  readonly name?: string;
+};
+
+/** The key of the metadata that has the options of a handler. They are in a field, because JavaScript can omit them. @internal */
 export const ON_JOB_ENDED = Symbol('OnJobEnded');
 
 /**
  * Calls a method of a provider or a controller for each ended job of the token's user, one job after the other. If the method throws, it is
- * called again with the same job after a pause. After a crash, a group can get a job again. The application must import `DasModule`.
+ * called again with the same job after a pause. After five tries, a group sets the job aside until `das job set-aside redeliver`, and
+ * `everyReplica` skips it. After a crash, a group can get a job again. The application must import `DasModule`.
  * @example @OnJobEnded({ group: 'mailer', name: 'import' }) async sendMail(job: EndedJobView) { … }
  */
 export const OnJobEnded = (
-  options: OnJobEndedOptions = {},
+  options: OnJobEndedOptions,
 ): (<Handler extends (job: EndedJobView) => unknown>(
   target: object,
   key: string,
   descriptor: TypedPropertyDescriptor<Handler>,
-) => void) => SetMetadata(ON_JOB_ENDED, options);
+) => void) => SetMetadata(ON_JOB_ENDED, { options });

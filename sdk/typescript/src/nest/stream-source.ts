@@ -19,7 +19,7 @@ export interface SourceContext {
   readonly log: ListenerLog;
 }
 
-/** The jobs that end while this replica runs, for a handler without a group. */
+/** The jobs that end while this replica runs, for a handler with `everyReplica`. */
 export class StreamSource implements JobEndedSource {
   #jobs: EndedJobs;
 

@@ -37,6 +37,8 @@ export const alertRules: Readonly<Record<AlertCode, AlertRule>> = {
   JOBS_FAIL: { beginAfterMs: 0, endAfterMs: 5 * minute },
   // A waiting job counts as a problem only after the time of the policy `alert-wait`, so the alert begins at once.
   JOB_WAITS: { beginAfterMs: 0, endAfterMs: minute },
+  // The check runs every 10 s. The handler has already failed several times, so the alert begins at once.
+  JOB_SET_ASIDE: { beginAfterMs: 0, endAfterMs: 15 * second },
   // These checks run every 10 minutes, and each run begins and ends their alerts.
   CLOCK_DIFFERS: { beginAfterMs: 0, endAfterMs: minute },
   NETWORK_BLOCKED: { beginAfterMs: 0, endAfterMs: minute },

@@ -1,4 +1,4 @@
-import { type MissingServices, type NodeStatus, describeMissingService } from '@das/contracts';
+import { type MissingServices, type NodeStatus, type SetAsideCount, describeMissingService } from '@das/contracts';
 import { type EpochMs, type JobId, type NodeId, formatBytes } from '@das/kernel';
 import type { Problem } from './alert-registry.js';
 import type { EndCounts } from './end-counts.js';
@@ -42,6 +42,13 @@ export function findProblems(facts: ClusterFacts): Problem[] {
       return { code: 'JOB_WAITS', job: id, since, text };
     }),
   ];
+}
+
+/** Returns the problem of a consumer group. It names a job, so that only the owner of that job and operators see the alert. */
+export function toSetAsideProblem({ owner, group, jobs, first }: SetAsideCount): Problem {
+  const which = jobs === 1 ? `job ${first}` : `job ${first} and ${jobs - 1} more`;
+  const text = `the consumer group ${group} has set aside ${which}, because its handler keeps failing; \`das job set-aside list --owner ${owner}\` shows why`;
+  return { code: 'JOB_SET_ASIDE', job: first, text };
 }
 
 function findClusterProblems({ leaderSilentMs, storeError, services, jobs }: ClusterFacts): Problem[] {

@@ -18,6 +18,10 @@ export const consumerGroupNameSchema = lockNameSchema.describe(
 /** Returns the name under which `lockReleased` announces a free lease. It has a slash, so no lock has this name. */
 export const getLeaseName = (owner: string, group: string): string => `${owner}/${group}`;
 
+/** Describes the jobs that pass the filter of a group. */
+export const describeGroupFilter = (filter: string | null): string =>
+  filter === null ? 'all jobs' : `the jobs with the name ${JSON.stringify(filter)}`;
+
 const filterSchema = z.string().min(1).max(200).nullable();
 
 /** The fields that the public API and the store have in common. */
@@ -27,7 +31,7 @@ export const consumerGroupFields = {
   filter: filterSchema
     .default(null)
     .describe(
-      'the name of the jobs that the caller handles, or null for all; it is recorded, and the caller applies it',
+      'the name of the jobs that the group handles, or null for all; the caller applies it, and a group cannot change it',
     ),
   begin: z.enum(['now', 'oldest']).default('now').describe('the position of the group if it is new'),
   cursor: endedJobsCursorSchema
@@ -39,13 +43,13 @@ export const consumerGroupFields = {
 
 export const createdGroupSchema = z.object({
   isNew: z.boolean().describe('false if the group has existed before'),
-  filter: filterSchema.describe('the filter of the last holder of the lease, or of the creator'),
+  filter: filterSchema.describe('the filter of the group; only callers with this filter get the lease'),
 });
 
 export const groupLeaseSchema = z.object({
   cursor: z.string().describe('the position of the group: `after` of the next request for ended jobs'),
   missed: z.int().describe('number of ended jobs that the retention has deleted before the group has reached them'),
-  filter: filterSchema.describe('the filter that the group had until now'),
+  filter: filterSchema.describe('the filter of the group'),
 });
 
 const { group, token, filter, begin, cursor, release } = consumerGroupFields;
@@ -58,7 +62,10 @@ export const createConsumerGroup = defineOperation(
   createdGroupSchema,
 );
 
-/** Grants the lease if it is free or the token has it. Otherwise, `leftMs` is the time until it expires. @throws Fault NOT_FOUND. */
+/**
+ * Grants the lease if it is free or the token has it. Otherwise, `leftMs` is the time until it expires.
+ * @throws Fault NOT_FOUND; REQUEST_INVALID if the group has another filter.
+ */
 export const acquireGroupLease = defineOperation(
   'store.acquire-group-lease',
   ofGroup.extend({ token, filter }),
@@ -72,7 +79,7 @@ export const commitGroupCursor = defineOperation(
   z.object({}),
 );
 
-/** Deletes a group. @throws Fault LOCK_HELD while its lease has a holder. */
+/** Deletes a group with its list of set-aside jobs. @throws Fault LOCK_HELD while its lease has a holder. */
 export const deleteConsumerGroup = defineOperation(
   'store.delete-consumer-group',
   ofGroup,

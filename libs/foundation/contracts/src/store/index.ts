@@ -19,6 +19,7 @@ export * from './command-output.js';
 export * from './sessions.js';
 export * from './ended-jobs.js';
 export * from './consumer-groups.js';
+export * from './set-aside-jobs.js';
 export * from './events.js';
 export * from './input.js';
 export * from './job-changes.js';

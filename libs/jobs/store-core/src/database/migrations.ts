@@ -8,6 +8,7 @@ import { logOnlyJobs } from './migrations/log-only-jobs.js';
 import { manyJobs } from './migrations/many-jobs.js';
 import { readableSchema } from './migrations/readable-schema.js';
 import { repeats } from './migrations/repeats.js';
+import { setAsideJobs } from './migrations/set-aside-jobs.js';
 
 /** Migrations in order. Each runs once per database. Never change a released migration; append a new one. */
 export const migrations: readonly Migration[] = [
@@ -22,6 +23,7 @@ export const migrations: readonly Migration[] = [
   jobMetrics,
   manyJobs,
   repeats,
+  setAsideJobs,
 ];
 
 /** Returns whether the migrations that have run on a database stop before the last one of 0.3.0. A new database has run none. */
