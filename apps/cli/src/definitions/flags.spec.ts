@@ -22,7 +22,7 @@ describe('das run --help', () => {
   });
 
   it.each([
-    'retries=<n> number of retries of a failed item, 0 to 100 (default: 2; outside a sandbox, a command is retried only after a crash)',
+    'retries=<n> number of retries of an item after an error, a crash or a timeout, 0 to 100 (default: 2; none for a command outside a sandbox)',
     'if it has not ended, 1s to 30d (default: none)',
     'Names for --limit: cpu-time=<time> CPU time limit for one item or step, rounded to seconds, 1s to 1d (default: none)',
   ])('states the range and the default: %s', async (text) =>
