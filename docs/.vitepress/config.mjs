@@ -36,7 +36,7 @@ export default defineConfig({
   themeConfig: {
     logo,
     nav: [
-      { text: 'Tutorial', link: '/tutorial/first-job', activeMatch: '^/tutorial/' },
+      { text: 'Tutorial', link: '/tutorial', activeMatch: '^/tutorial' },
       { text: 'Concepts', link: '/concepts/', activeMatch: '^/concepts/' },
       { text: 'Guides', link: '/guides/', activeMatch: '^/guides/' },
       { text: 'Troubleshooting', link: '/troubleshooting' },

@@ -36,7 +36,7 @@ function listItems(docs, folder, inherited) {
       const overview = existsSync(join(path, 'index.md')) ? [{ text: 'Overview', link: `${link}/` }] : [];
       const items = [...overview, ...listItems(docs, path, order)];
       const text = folderTitles[entry.name] ?? entry.name.replace(/^./, (letter) => letter.toUpperCase());
-      return items.length === 0 ? [] : [{ text, items, collapsed: entry.name !== 'tutorial' }];
+      return items.length === 0 ? [] : [{ text, items, collapsed: true }];
     });
 }
 

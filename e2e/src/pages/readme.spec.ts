@@ -23,10 +23,10 @@ describe('each page works alone in an empty folder (needs bubblewrap)', () => {
     expect(await shell(`${retry} && sort runs | xargs`)).toMatchObject({ code: 0, stdout: 'a\nb\nc\na b b c\n' });
   });
 
-  it('the pages of the tutorial for one machine', async () => {
+  it('the sections of the tutorial for one machine', async () => {
     const { folder, shell } = openTerminal();
     await shell('cp -r $CLONE/examples/word-count/corpus messages');
-    for (const name of ['first-job', 'real-files'])
-      await followSteps(listSteps(readPage(`docs/tutorial/${name}.md`)), folder, shell);
+    for (const section of ['Run a command', 'Run a function', 'Repair a failed item'])
+      await followSteps(listSteps(readPage('docs/tutorial.md', section)), folder, shell);
   });
 });
