@@ -7,7 +7,6 @@ import { join, relative } from 'node:path';
 const folderTitles = {
   'coming-from': 'Coming from',
   jobs: 'Run jobs',
-  workloads: 'Real workloads',
   integrate: 'Use it from a program',
   cluster: 'Machines and clusters',
 };

@@ -168,7 +168,7 @@ describe('the value of a variable', () => {
     await writeFiles(folder, {
       'rows.csv': `id,url\n${Array.from({ length: count }, (_, n) => `${n},${url}\n`).join('')}`,
     });
-    const step = listSteps(readPage('docs/guides/workloads/call-an-api.md')).find(({ files }) => 'enrich.py' in files);
+    const step = listSteps(readPage('docs/guides/jobs/tables.md')).find(({ files }) => 'enrich.py' in files);
     await writeFiles(folder, step!.files);
     const startedAt = Date.now();
     const line = `${step!.command} --sandbox --network --env API_KEY`;

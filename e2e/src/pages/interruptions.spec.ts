@@ -7,12 +7,12 @@ import { followSteps, listSteps, readPage } from './page.js';
 const interrupt = (command: string): string =>
   `set -m; ${command} & until grep -qs b started.log; do sleep 0.05; done; kill -INT $!; wait $!`;
 
-describe('the guide to interruptions (needs bubblewrap)', () => {
+describe('an interrupted job (needs bubblewrap)', () => {
   const openTerminal = machineForTests();
 
   it('continues a job after Ctrl-C, and a detached job after a stop of the cluster', async () => {
     const { folder, shell } = openTerminal();
-    const [first, ...others] = listSteps(readPage('docs/guides/jobs/interruptions.md'));
+    const [first, ...others] = listSteps(readPage('e2e/src/pages/cases/interruptions.md'));
     await writeFiles(folder, first!.files);
     const { code, stdout, stderr } = await shell(interrupt(first!.command));
     expect(code).toBe(130);

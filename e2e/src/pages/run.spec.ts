@@ -17,19 +17,23 @@ const service = createServer(({ url = '', headers }, response) => {
 
 /** Shell lines that provide what a page asks the reader to bring or to download. `$SERVICE` is the URL of the service above. */
 const inputs: Readonly<Record<string, string>> = {
-  'docs/guides/jobs/packages.md':
+  'e2e/src/pages/cases/packages.md':
     'python3 -m venv --without-pip --system-site-packages venv && mkdir node_modules && cp -r $CLONE/node_modules/zod node_modules',
   // The cluster is then not in the default home.
   'docs/guides/integrate/rest.md': 'DAS_HOME=~/.local/state/das/$(hostname); HOME=$PWD',
-  'docs/guides/workloads/call-an-api.md': `API_KEY=${key}; printf '%s\\n' id,url 1,$SERVICE/1 2,$SERVICE/2 3,$SERVICE/3 > rows.csv`,
+  'docs/guides/jobs/tables.md': `API_KEY=${key}; printf '%s\\n' id,url 1,$SERVICE/1 2,$SERVICE/2 3,$SERVICE/3 > rows.csv`,
 };
 
-const pages = listPages('docs/concepts', 'docs/guides', 'docs/coming-from', 'docs/troubleshooting.md').filter(
-  (page) => {
-    const text = readPage(page);
-    return listSteps(text).length > 0 && !text.includes('<!-- Tested by ');
-  },
-);
+const pages = listPages(
+  'docs/concepts',
+  'docs/guides',
+  'docs/coming-from',
+  'docs/troubleshooting.md',
+  'e2e/src/pages/cases',
+).filter((page) => {
+  const text = readPage(page);
+  return listSteps(text).length > 0 && !text.includes('<!-- Tested by ');
+});
 
 describe('each page works alone in an empty folder (needs bubblewrap)', () => {
   const openTerminal = machineForTests();

@@ -2,16 +2,22 @@
 import { needs } from '@das/testing/run';
 import { writeFiles } from '../support/harness.js';
 import { machineForTests } from './machine.js';
-import { followSteps, listSteps, readPage } from './page.js';
+import { followSteps, listBlocks, listSteps, readPage } from './page.js';
 
 needs('make', 'snakemake');
 
-const page = 'docs/guides/jobs/workflows.md';
+const page = 'e2e/src/pages/cases/workflows.md';
 const printFiles = 'tail -n +1 counts sizes *.words *.size';
 
 describe('workflow tools on two nodes (needs bubblewrap)', () => {
   const openTerminal = machineForTests('das up --nodes 2 --slots 1 --detach');
   const steps = listSteps(readPage(page));
+
+  it('get the settings that the guide shows', () => {
+    const shown = listBlocks(readPage('docs/guides/jobs/commands.md', 'Steps that depend on each other'));
+    expect(shown).toHaveLength(2);
+    for (const { code } of shown) expect(readPage(page)).toContain(code.trim());
+  });
 
   it('build the same files as without the cluster, with a job for each step', async () => {
     const cluster = openTerminal();
