@@ -6,6 +6,9 @@ import { type Ended, startProcess } from '../support/command-line.js';
 import { repository } from '../support/harness.js';
 import { orEmpty } from '../support/processes.js';
 
+/** The test runner downloads programs that the system lacks, such as NATS. A machine with the system's root folder needs them too. */
+const downloadFolders = (process.env['PATH'] ?? '').split(':').filter((path) => path.startsWith('/opt/das-programs/'));
+
 const uids = { root: 0, ada: 1500, amy: 1501, bob: 1600, eve: 1601, carl: 1602 };
 export type UserName = keyof typeof uids;
 
@@ -66,7 +69,7 @@ export class Machine {
     const enter = ['nsenter', '-t', String(this.#pid), '-m', '-n', '-u', '-i', '-p'];
     const env = {
       ...this.options.env,
-      PATH: '/home/.bin:/usr/sbin:/usr/bin:/bin',
+      PATH: ['/home/.bin:/usr/sbin:/usr/bin:/bin', ...(this.options.root ? [] : downloadFolders)].join(':'),
       HOME: home,
       LANG: 'C.UTF-8',
       DAS_PG_BIN: process.env['DAS_PG_BIN'],
