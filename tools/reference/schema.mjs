@@ -56,7 +56,10 @@ const statementKinds = [
     /^create (trigger \w+ after .+?) on (\w+) .*(execute function \w+\(\))$/s,
     (relations, trigger, table, action) => relations.get(table).rules.push(`${trigger} ${action}`),
   ],
-  [/^insert into |^create or replace function |^alter table \w+ alter column \w+ set storage /, () => undefined],
+  [
+    /^insert into |^update |^create or replace function |^alter table \w+ alter column \w+ set storage /,
+    () => undefined,
+  ],
 ];
 
 /** @throws Error for an unknown kind of statement, because the page would then be wrong. */
