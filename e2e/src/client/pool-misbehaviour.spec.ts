@@ -56,8 +56,7 @@ describe('a module that misbehaves', () => {
   it('harms no other call of a pool, in a workspace or a sandbox, and Piscina is no better', async () => {
     const compare = async (product: string, cases: object) => {
       const stdout = await project.run(['node', 'compare.js', product, ...Object.keys(cases)], getEnv());
-      // Like a crash, an error that leaves a call without an outcome repeats it in a new worker.
-      return [readValue(stdout), listRepeated(stdout).filter((label) => !label.includes('throwInTimer'))];
+      return [readValue(stdout), listRepeated(stdout)];
     };
     const products = Object.entries({ piscina: inPiscina, workspace: inPool, sandbox: inSandbox });
     const outcomes = await Promise.all(products.map(([product, cases]) => compare(product, cases)));
