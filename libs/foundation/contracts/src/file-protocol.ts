@@ -118,6 +118,10 @@ export const fileChangeSchema = z.discriminatedUnion('kind', [
       .literal(true)
       .optional()
       .describe('no process may have the file open, and the service saves this version (ADR 30)'),
+    yields: z
+      .object({ old: fileEntrySchema.pick({ bytes: true, modifiedNs: true }).optional() })
+      .optional()
+      .describe('the log replaces the file without reading it, and cannot run again; so a later content may stay'),
   }),
   /** An existing folder is used as it is. */
   z.object({ kind: z.literal('folder'), path, mode }),

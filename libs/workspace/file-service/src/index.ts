@@ -6,6 +6,7 @@ export { Helper } from './service/helper.js';
 export type { CommandRenderer } from './service/inputs/item-words.js';
 export { Inspector, getKind } from './service/inspector.js';
 export { OldVersions } from './service/old-versions.js';
+export { SharedOutputs } from './service/shared-outputs.js';
 export { toFallbackReply } from './service/fallback.js';
 export { type RecordedPlan, completeReplay } from './service/replay.js';
 export { ReturnedParts, endManifest } from './service/returned-parts.js';

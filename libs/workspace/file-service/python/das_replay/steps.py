@@ -57,13 +57,24 @@ def replay(batches: list[list[Json]], progress: BinaryIO, is_resumed: bool) -> J
         for step in batch:
             try:
                 if index >= begun - 1:
-                    STEPS[step['kind']](step, index < begun)
+                    make_step(step, index < begun)
             except OSError as fault:
                 # The mark keeps the staged files.
                 os.fsync(progress.fileno())
                 return {'failed': count, 'reason': fault.strerror}
             count += 1
     return {}
+
+
+def make_step(step: Json, is_resumed: bool) -> None:
+    """A step that `yields` leaves a file as it is if another writer has replaced it since the check."""
+    try:
+        STEPS[step['kind']](step, is_resumed)
+    except (Changed, FileExistsError):
+        if not step.get('yields'):
+            raise
+        with locate(step['staged']) as address:
+            os.unlink(address)
 
 
 def is_creation(step: Json) -> bool:

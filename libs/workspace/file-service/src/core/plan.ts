@@ -2,6 +2,7 @@ import type { FileChange } from '@das/contracts/file-protocol';
 import { contains, getName, getParent } from '@das/kernel';
 import { checkDatabases } from './databases.js';
 import { type Disk, type Entry, DryRun } from './dry-run.js';
+import { type WholeContent, chooseWinner, isWholeContent } from './last-writers.js';
 import { FallbackError, fallBack } from '@das/path-rules/core';
 import type { Range, Step } from '@das/local-workspaces/core';
 
@@ -23,11 +24,17 @@ const conflict = (path: string): FallbackError => new FallbackError({ kind: 'cha
 
 /**
  * Checks a log against the rules and the disk, and returns the steps of its replay. The log can be forged: every path of every change must be
- * work, both where it is before the log and where the change finds it. @throws FallbackError if a step is forbidden or would fail.
+ * work, both where it is before the log and where the change finds it. A change that yields to a later content gets a staged file, but no step.
+ * `returned` has the stamps for {@link chooseWinner}. @throws FallbackError if a step is forbidden or would fail.
  */
-export function planReplay(log: readonly FileChange[], disk: Disk, findStaged: FindStaged): Step[] {
+export function planReplay(
+  log: readonly FileChange[],
+  disk: Disk,
+  findStaged: FindStaged,
+  returned: Pick<ReadonlyMap<string, string>, 'get'> = new Map(),
+): Step[] {
   const run = new DryRun(disk);
-  const planner = new Planner(log, run, findStaged);
+  const planner = new Planner(log, run, findStaged, returned);
   const steps = log.flatMap((change, index) => planner.plan(change, index) ?? []);
   planner.checkLinks();
   checkDatabases(log, run);
@@ -37,15 +44,28 @@ export function planReplay(log: readonly FileChange[], disk: Disk, findStaged: F
 class Planner {
   /** The target of each new link. */
   readonly #targets = new Map<Entry, string>();
+  readonly #wholeContents: ReadonlyMap<string, WholeContent>;
+  /** For each file that the log replaces without reading it: whose content stays. */
+  readonly #winners = new Map<string, 'part' | 'disk'>();
   #moves = 0;
 
   constructor(
     private readonly log: readonly FileChange[],
     private readonly run: DryRun,
     private readonly findStaged: FindStaged,
-  ) {}
+    private readonly returned: Pick<ReadonlyMap<string, string>, 'get'>,
+  ) {
+    this.#wholeContents = new Map(log.filter(isWholeContent).map((change) => [change.path, change]));
+  }
 
   plan(change: FileChange, index: number): Step | undefined {
+    const step = this.#planChange(change, index);
+    const winner = isWholeContent(change) ? this.#winners.get(change.path) : undefined;
+    if (step === undefined || winner === undefined) return step;
+    return winner === 'part' ? { ...step, yields: true } : undefined;
+  }
+
+  #planChange(change: FileChange, index: number): Step | undefined {
     switch (change.kind) {
       case 'expect':
         return void this.#expect(change);
@@ -74,9 +94,15 @@ class Planner {
   }
 
   /** The version of a folder changes with the files of other parts, so it does not count. */
-  #expect({ path, seen }: Change<'expect'>): void {
+  #expect(expected: Change<'expect'>): void {
+    const { path, seen, yields } = expected;
     const { entry } = this.run.inspectWork(path);
-    if ((entry?.kind === 'folder' ? 'folder' : entry?.version) !== seen) throw conflict(path);
+    const isSeen = (entry?.kind === 'folder' ? 'folder' : entry?.version) === seen;
+    const winner = isSeen
+      ? 'part'
+      : chooseWinner(expected, this.#wholeContents.get(path), entry, this.returned.get(path));
+    if (winner === undefined) throw conflict(path);
+    if (yields !== undefined) this.#winners.set(path, winner);
   }
 
   #createFolder({ path, mode }: Change<'folder'>): Step | undefined {

@@ -1,6 +1,6 @@
 // @tier ci
 // The requests of a test arrive in one turn, so their parts wait for the same group.
-import { closeSync, openSync, readFileSync, readdirSync, rmSync, truncateSync } from 'node:fs';
+import { chmodSync, closeSync, openSync, readFileSync, readdirSync, rmSync, truncateSync } from 'node:fs';
 import type { FileChange } from '@das/contracts/file-protocol';
 import type { ReplayPlan } from '@das/local-workspaces';
 import { crashReplay } from '../testing/crash-replay.js';
@@ -157,4 +157,40 @@ it('does not report an append as made if its staged file was deleted before the 
 it('does not take a first replay for complete if its file of progress is lost', async () => {
   beforeReplay = (plans) => rmSync(plans[0]!.progress);
   expect(await endTogether(create('a'), create('b'))).toEqual(['failed', 'done']);
+});
+
+describe.each(['create', 'write'] as const)('a part that replaces a file without reading it, with %s', (kind) => {
+  /** Looks at the file now, and gives the new content a time of this many seconds since 2065. */
+  async function replace(seconds = 0): Promise<FileChange[]> {
+    const { version: seen, bytes, modifiedNs } = (await home.stat('p/old')).entry!;
+    const content = { ...written('old'), set: { modifiedNs: `${3_000_000_000 + seconds}000000000` } };
+    return [
+      { kind: 'expect', path: at('old'), seen, yields: { old: { bytes, modifiedNs } } },
+      kind === 'create' ? { kind, ...content, attributes: [] } : { kind, ...content, keptBytes: 0 },
+    ];
+  }
+
+  it.each(['check', 'replay'])('leaves an edit that precedes its %s, and makes its other changes', async (moment) => {
+    const log = [...(await replace()), ...create('other')];
+    const edit = () => home.write({ 'p/old': 'edited' });
+    if (moment === 'check') edit();
+    else beforeReplay = edit;
+    expect(await endTogether(log)).toEqual(['done']);
+    expect(readAll()).toEqual({ old: 'edited', other: '0' });
+  });
+
+  it.each([
+    [[1, 2], '1'],
+    [[2, 1], '0'],
+  ])('wins against another part if it has written later: %j', async (times, old) => {
+    expect(await endTogether(...(await Promise.all(times.map(replace))))).toEqual(['done', 'done']);
+    expect(readAll()).toEqual({ old });
+  });
+
+  it('is refused if the file has changed, but still has its old content', async () => {
+    const log = await replace();
+    // The time of the last change has a coarse clock.
+    while ((await home.getVersion('p/old')) === (log[0] as { seen: string }).seen) chmodSync(at('old'), 0o664);
+    expect(await endTogether(log)).toEqual(['changed']);
+  });
 });

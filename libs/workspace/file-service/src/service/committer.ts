@@ -69,7 +69,7 @@ export class Committer {
     const parts = planned.map(({ member, plan }) => ({
       draft: member.draft.path,
       progress: `${this.manifests.replays}/${plan.progress}`,
-      rewritten: plan.batches.flat().flatMap((step) => (step.kind === 'write' ? step.origin : [])),
+      rewritten: plan.batches.flat().flatMap((step) => (step.kind === 'write' && !step.yields ? step.origin : [])),
       saved: member.staged.savedPaths,
     }));
     const prepared = await this.#helper.ask('prepare', { parts });

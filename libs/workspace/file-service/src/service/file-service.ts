@@ -33,6 +33,7 @@ import { toFallbackReply } from './fallback.js';
 import { FallbackError, fallBack } from '@das/path-rules';
 import { ReturnedParts } from './returned-parts.js';
 import { Snapshots } from './snapshots.js';
+import { SharedOutputs } from './shared-outputs.js';
 import { Writer } from './writer.js';
 import { withWalker } from './walker.js';
 
@@ -117,7 +118,12 @@ export class FileService {
     this.#accessHints = new AccessHints(asking, this.#questions, this.#settings);
     this.#attempts = new LiveAttempts(findNodes);
     const oldVersions = new OldVersions(manifest, manifests, note);
-    const staging = { inspector: this.#inspector, oldVersions, results: transfer && results };
+    const staging = {
+      inspector: this.#inspector,
+      oldVersions,
+      outputs: new SharedOutputs(note),
+      results: transfer && results,
+    };
     this.#writer = new Writer(staging, manifests, clock, returns, this.#attempts);
     this.#clock = clock;
     this.#project = new ProjectSender({

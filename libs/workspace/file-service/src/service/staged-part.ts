@@ -3,7 +3,7 @@ import type { FileChange } from '@das/contracts/file-protocol';
 import { tryOr, getParent } from '@das/kernel';
 import { readSpareBytes } from '@das/platform/basics';
 import { type UsedNames, listUsedNames } from '../core/groups.js';
-import { planReplay } from '../core/plan.js';
+import { type FindStaged, planReplay } from '../core/plan.js';
 import type { Range, Step } from '@das/local-workspaces';
 import type { Stage, StagingJournal } from './staging-journal.js';
 import type { SealedChange } from './helper.js';
@@ -13,6 +13,7 @@ import { type OldVersions, type Replacement, ContentDigest } from './old-version
 import { blockBytes, openDisk } from './real-disk.js';
 import { actOn } from './fallback.js';
 import { FallbackError, fallBack } from '@das/path-rules';
+import type { SharedOutputs } from './shared-outputs.js';
 import { StagedContent } from './staged-content.js';
 import { type Walker, withWalker } from './walker.js';
 
@@ -34,6 +35,7 @@ export interface StagingContext {
   readonly journal: StagingJournal;
   readonly load: StagingLoad;
   readonly oldVersions: OldVersions;
+  readonly outputs: SharedOutputs;
   /** Omitted if no host gets copies of files. */
   readonly results?: HostResults | undefined;
 }
@@ -66,6 +68,8 @@ export class StagedPart {
   /** The result of the first check. The log is complete then. */
   #steps: Step[] | undefined;
   #claimed: readonly string[] = [];
+  /** The changes that the replay omits, because a later content stays. */
+  #yielded: readonly number[] = [];
   /** The received bytes of each file whose old version must be saved. */
   readonly #contents = new Map<string, ContentDigest>();
   readonly #replacements = new Map<string, Replacement>();
@@ -121,7 +125,7 @@ export class StagedPart {
       if ('dataBytes' in change && receivedBytes < change.dataBytes)
         throw fallBack('returns an incomplete file', change.path);
       const origin = change.kind === 'link' ? this.#files.get(change.file)?.path : origins.get(change.path);
-      return { ...change, staged, ranges, origin };
+      return { ...change, staged, ranges, origin: origin ?? change.path };
     });
     await this.#content.finish();
     await this.#saveOldVersions(new Set(changes.map(({ path }) => path)));
@@ -136,6 +140,7 @@ export class StagedPart {
     this.#claimed = steps.flatMap((step) => (step.kind === 'rename' ? [step.from, step.path] : step.path));
     this.context.inspector.claim(this.#claimed);
     this.context.results?.expect(this, steps);
+    this.#yielded = this.context.outputs.record(this.#log, steps);
     return steps;
   }
 
@@ -148,12 +153,12 @@ export class StagedPart {
     this.context.results?.settle(this, isRecorded);
     // An error must not hide that the changes were made.
     tryOr(() => this.context.inspector.release(this.#claimed), undefined);
-    if (isRecorded) return;
+    const unused = isRecorded ? this.#yielded.map((index) => this.#files.get(index)!) : this.#files.values();
     withWalker((walker) => {
       // A file may not exist yet. After another error, the journal leads to it later.
-      for (const { path } of this.#files.values()) tryOr(() => unlinkSync(walker.locate(path)), undefined);
+      for (const { path } of unused) tryOr(() => unlinkSync(walker.locate(path)), undefined);
     });
-    tryOr(() => this.stage.cancel(), undefined);
+    if (!isRecorded) tryOr(() => this.stage.cancel(), undefined);
   }
 
   /** The check under the lock compares the versions again, so each copy has the content that the replay replaces. */
@@ -170,10 +175,12 @@ export class StagedPart {
     const places = new Map<number, string>();
     const staged = new Set([...this.#files.values()].map(({ path }) => path));
     return withWalker((walker) => {
-      const steps = planReplay(this.#log, openDisk(this.context.inspector, walker, staged), (index, folder) => {
+      const findStaged: FindStaged = (index, folder) => {
         if (!this.#files.has(index)) places.set(index, this.stage.toPath(folder, index));
         return this.#files.get(index) ?? { path: places.get(index)!, ranges: [] };
-      });
+      };
+      const { inspector, outputs } = this.context;
+      const steps = planReplay(this.#log, openDisk(inspector, walker, staged), findStaged, outputs.returned);
       for (const [index, path] of places) this.#createFile(walker, index, path);
       this.#checkSpaceOfRanges(walker);
       return steps;

@@ -47,7 +47,7 @@ export class Writer {
   #isClosed = false;
 
   constructor(
-    shared: Pick<StagingContext, 'inspector' | 'oldVersions' | 'results'>,
+    shared: Pick<StagingContext, 'inspector' | 'oldVersions' | 'outputs' | 'results'>,
     manifests: ManifestFolder,
     private readonly clock: Clock,
     private readonly returns: ReturnedParts,

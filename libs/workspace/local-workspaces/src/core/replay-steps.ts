@@ -16,7 +16,11 @@ export interface Identity {
 export type Range = readonly [offset: number, bytes: number];
 
 /** One call on the real files, with all that shows after a crash whether it was made. */
-export type Step = { readonly path: string } & (
+export type Step = {
+  readonly path: string;
+  /** For a step that replaces a whole file: it does nothing if another writer has been faster. */
+  readonly yields?: true;
+} & (
   | { readonly kind: 'folder'; readonly mode: number }
   | {
       readonly kind: 'rename';

@@ -8,6 +8,7 @@ import {
   StagingJournal,
   Committer,
   OldVersions,
+  SharedOutputs,
   StagedPart,
 } from '@das/file-service';
 import { FallbackError } from '@das/path-rules';
@@ -38,6 +39,7 @@ export class LocalReplay {
       journal: new StagingJournal(this.manifests, this.manifests.path),
       load,
       oldVersions: new OldVersions(createManifest(), this.manifests, () => undefined),
+      outputs: new SharedOutputs(() => undefined),
     };
   }
 
