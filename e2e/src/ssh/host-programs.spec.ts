@@ -55,6 +55,19 @@ describe('a host without /dev/fuse', () => {
     expect(await host.run('cat results/*')).toBe('2');
   });
 
+  it('repeats the items of a refused part only if they have not used the network', async () => {
+    const serve = `require('net').createServer((s) => (console.log('request'), s.end())).listen(8099, 'laptop', () => console.log())`;
+    const counter = site.laptop.start(`exec node -e "${serve}"`);
+    await until('the counter listens', async () => counter.stdout() !== '');
+    const run = (first: string) =>
+      site.laptop.shell(`mkdir -p sends; cd sends; touch 1 2 3; echo '${first}; test $1 != 2 || rm $1; echo $1' >run
+        ${onHost} --set items-per-part=3 bash run ::: 1 2 3`);
+
+    expect(await run('id -un >/dev/null')).toMatchObject({ code: 1, stdout: '1\n3\n' });
+    expect(await run('cat </dev/tcp/laptop/8099')).toMatchObject({ stderr: expect.stringContaining('deletes 2') });
+    expect(counter.stdout().match(/request/g)).toHaveLength(3);
+  });
+
   it('runs no item without a private file of the project, until one of the two hints was followed', async () => {
     const line = `${onHost} sh merge ::: 1`;
     const { code, stdout, stderr } = await site.laptop

@@ -21,7 +21,8 @@ import { quiet } from '../testing/fixtures.js';
 import { Attempt } from './attempt.js';
 
 /** Returns the environments of a node that lacks the files of the submitter. */
-function createRemoteEnvironments(remotePart: object, prefetch = quiet) {
+function createRemoteEnvironments(part: object, prefetch = quiet) {
+  const remotePart = { effects: { begin: quiet, end: quiet }, ...part };
   const context = {
     clock: new FakeClock(),
     createId: () => 'run-1',
@@ -34,7 +35,7 @@ function createRemoteEnvironments(remotePart: object, prefetch = quiet) {
 
 describe('a take-back', () => {
   /** Starts a remote attempt, and asks for it. The worker exits when the test calls `exit`. */
-  async function askBack(remotePart: object, options: object = {}, use: Assignment['remoteUse'] = 'trial') {
+  async function askBack(remotePart: object, use: Assignment['remoteUse'] = 'trial') {
     let exit = quiet;
     const worker = createSilentWorker(quiet);
     worker.cancel = () => new Promise((resolve) => (exit = resolve));
@@ -43,8 +44,7 @@ describe('a take-back', () => {
     const services = createServices(new FakeClock(), worker, { environments });
     const publish = jest.fn();
     const shell = await startShell(services, publish);
-    const { options: defaults, ...rest } = createSpec();
-    const spec = { ...rest, input: { kind: 'range', from: 0, to: 1 }, options: { ...defaults, ...options } } as JobSpec;
+    const spec = { ...createSpec(), input: { kind: 'range', from: 0, to: 1 } } as JobSpec;
     const assignment = { ...toAssignment('map'), remoteUse: use };
     const leaderRef = { term: 1 } as never;
     shell.assign({ leaderRef, spec, assignments: [assignment] });
@@ -65,11 +65,11 @@ describe('a take-back', () => {
   });
 
   it.each([
-    ['has had an effect', { mustStay: true }, {}, 'trial'],
-    ['may write to a folder of the node', {}, { write: ['/data'] }, 'trial'],
-    ['has no other place', {}, {}, 'final'],
-  ] as const)('is declined if the part %s', async (_, remotePart, options, use) => {
-    const { shell, discard } = await askBack(remotePart, options, use);
+    ['has had an effect', { mayHaveEffects: true }, 'trial'],
+    ['returns its changes', { mustStay: true }, 'trial'],
+    ['has no other place', {}, 'final'],
+  ] as const)('is declined if the part %s', async (_, remotePart, use) => {
+    const { shell, discard } = await askBack(remotePart, use);
     expect(discard).not.toHaveBeenCalled();
     expect(shell.attempts.list()).toMatchObject([{ phase: 'running', remoteProgress: { mustStay: true } }]);
   });

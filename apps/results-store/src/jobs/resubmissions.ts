@@ -18,6 +18,9 @@ const isGap = raw(
   `p.kind = ${encodePartKind('map')} and p.state in (${encodeEndedState('failed')}, ${encodeEndedState('cancelled')})`,
 );
 
+/** An item that a remote node could not run stays local. Quotes within the texts of a failure are escaped, so only its code can match. */
+const gapPin = raw(`case when position('"code":"REMOTE_REFUSED"' in p.failure) > 0 then '{}' else '' end`);
+
 /**
  * Connects a new job with the ended job that it continues.
  * If `items` is `all`, the new job uses the same input and runs all items again. Otherwise, it keeps the existing results, and each range
@@ -38,8 +41,9 @@ async function continueJob(query: Query, no: number, { of, items }: NonNullable<
   }
   await query(
     sql`with gaps as (
-       insert into open_parts (job_no, generation, kind, from_item, to_item, tries, attempts, avoid)
-       select ${no}, 1, p.kind, from_item, to_item, 0, '[]', '' from parts p join jobs b on b.no = p.job_no and b.generation = p.generation
+       insert into open_parts (job_no, generation, kind, from_item, to_item, tries, attempts, avoid, pin)
+       select ${no}, 1, p.kind, from_item, to_item, 0, '[]', '', ${gapPin}
+       from parts p join jobs b on b.no = p.job_no and b.generation = p.generation
        where p.job_no = ${before.no} and ${isGap} returning to_item - from_item as items)
      update jobs n set cut = b.cut, kept = b.cut - (select coalesce(sum(items), 0) from gaps)::bigint,
        input_of = coalesce(b.input_of, b.no), results_of = array[b.no] || coalesce(b.results_of, '{}')

@@ -28,7 +28,7 @@ export const errorCodes = {
   REMOTE_REFUSED: {
     status: 400,
     retryable: false,
-    title: 'A remote worker cannot run a part exactly, so it runs locally',
+    title: 'A remote worker cannot run an item exactly as your machine would',
   },
   REMOTE_FAILED: { status: 400, retryable: false, title: 'An item has failed remotely, and runs again locally' },
   FILES_UNAVAILABLE: { status: 503, retryable: true, title: 'The file service of the submitter does not answer' },

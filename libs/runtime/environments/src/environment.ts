@@ -55,6 +55,8 @@ export interface PartItems {
 }
 
 export interface ReportedResults {
+  /** The end of the items whose results or failures have arrived. */
+  readonly receivedUpTo: number;
   readonly failures: readonly ItemFailure[];
   /** Keeps the output in memory after it was sent to the store, unless it exceeds `bytesMax`. Must be called before the first item. */
   keepRows(bytesMax: number): void;

@@ -20,6 +20,14 @@ export interface WorkerSetup {
   readonly hooks?: WorkerHooks;
 }
 
+/** Says which items of a part depend on the files that their worker holds. */
+export interface HeldFiles {
+  /** The end of the items that have changed no file. */
+  readonly intactUpTo: number;
+  /** The first item that may have had effects, if any. The earlier ones may run again. */
+  readonly effectsFrom: number | undefined;
+}
+
 /** Lets an environment take part in the run of a worker. The members are in the order of their calls. */
 export interface WorkerHooks {
   /** Called when the attempt has its worker, before the import of the script. */
@@ -30,8 +38,12 @@ export interface WorkerHooks {
   watchItems?(pages: Pages): Pages;
   /** Called just before the worker gets the items. Returns the journal in which it records them, if there is one. */
   handOver?(worker: PooledWorker): Promise<WorkerJournal | undefined>;
+  /** Called after {@link handOver}. With true, the worker starts no further item when one has ended. */
+  mustEndAfterItem?(worker: PooledWorker): boolean;
   /** Sees what the items write to standard error. Secrets are masked already. */
   watchStderr?(text: string): void;
+  /** Called before an item requests a lock. */
+  watchLock?(): void;
   /** Stores a page of large output, if the storage is no folder of this node. */
   readonly writePage?: WritePage;
   /**
@@ -41,8 +53,8 @@ export interface WorkerHooks {
   complete?(commit: Commit, worker: PooledWorker, end: RunResult | undefined): Promise<Commit>;
   /** Called after the release of the worker. The commit waits for it. @throws if no commit may be sent. */
   afterRelease?(): Promise<void>;
-  /** Whether the files of an interrupted item cannot be separated from the files of the finished ones, so that none may be committed. */
-  readonly mixesFilesOfItems?: boolean;
+  /** Present if the files of the items stay with the worker until the part ends. A worker that dies or gives up an item spoils them. */
+  readHeldFiles?(): HeldFiles;
   /** Returns how many bytes the node has fetched for the attempt. */
   readFetchedBytes?(): number;
 }

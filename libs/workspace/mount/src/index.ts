@@ -7,6 +7,7 @@ export {
   type Listing,
   type Mount,
   type MountChange,
+  type ReplacedFile,
   type MountSource,
   type SoftwareUser,
   WorkerFilesLostError,

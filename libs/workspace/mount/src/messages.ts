@@ -64,11 +64,12 @@ export interface SoftwareUse {
   readonly hasChanges: boolean;
 }
 
-/** The init answers the last two, and the daemon the others. */
+/** The init answers the last three, and the daemon the others. */
 export type Request =
   | { readonly ask: 'ping' }
   | { readonly ask: 'beginPart'; readonly clockOffsetMs: number | undefined }
   | { readonly ask: 'endPart'; readonly software?: SoftwareUse | undefined }
+  | { readonly ask: 'watchNetwork' }
   | { readonly ask: 'show'; readonly mount: BindMount }
   | { readonly ask: 'resize'; readonly bytes: number };
 
@@ -97,7 +98,10 @@ export interface StartFailure {
 /** `started` is the process ID of the worker on the node. `ended` is its exit code, or the negative number of a signal. */
 export type Notice =
   | (Question & { readonly id: number })
+  /** The first change of a part waits for a reply. */
+  | { readonly ask: 'change'; readonly id: number }
   | { readonly started: number }
+  /** The refused call waits for a reply. */
   | { readonly fallback: FallbackReason }
   /** The first call to another machine waits for a reply. */
   | { readonly connects: true }

@@ -102,6 +102,18 @@ describe.each<NodeKind>(['root', 'ordinary'])('an item on a node of the user %s'
     expect(shell.mount.hasUsedNetwork).toBe(false);
     await connect(`'192.0.2.1', 9`);
     expect(shell.mount.hasUsedNetwork).toBe(true);
+    await shell.mount.beginPart();
+    expect(shell.mount.hasUsedNetwork).toBe(false);
+    await connect(`'192.0.2.1', 9`);
+    expect(shell.mount.hasUsedNetwork).toBe(true);
+  });
+
+  it('counts as using the network in a later part while a connection is open', async () => {
+    const shell = await bench.startShell();
+    const hold = `s = socket(type=SOCK_DGRAM); s.connect_ex(('192.0.2.1', 9)); os.fork() or time.sleep(600)`;
+    await shell.run(`${python} -I -S -c "import os, time; from socket import *; ${hold}" >/dev/null 2>&1`);
+    await shell.mount.beginPart();
+    expect(shell.mount.hasUsedNetwork).toBe(true);
   });
 
   it('cannot reach an abstract socket of the machine by changing the address after the check', async () => {

@@ -283,3 +283,24 @@ print(probe(0))`,
     expect((await runPart('python3 -IS locks.py')).output).toBe('1 0 1 0\n0');
   });
 });
+
+it.each([
+  ['echo new > a', ['a']],
+  ['echo new > c', ['c']],
+  [py('open("t", "x").close(); os.replace("t", "a")'), ['a']],
+  ['cat a; echo new > a', []],
+  ['test -e c || echo new > c', []],
+  ['set -C; echo new > c', []],
+  ['echo new >> a', []],
+  ['cat d/b > c; rm d/b', []],
+])('names the files that a part replaces without depending on them: %s', async (line, names) => {
+  const { replaced } = await runPart(`(${line})`);
+  expect(replaced.map(({ path }) => path)).toEqual(names.map(at));
+});
+
+it('announces the first change of each part, and no read', async () => {
+  const onFirst = jest.fn();
+  shells[0]!.mount.onFirst = onFirst;
+  for (const line of ['cat a', 'touch c e', 'rm a']) await runPart(line);
+  expect(onFirst.mock.calls).toEqual([['change'], ['change']]);
+});

@@ -49,15 +49,25 @@ export interface PartWrites {
   readonly changes: readonly MountChange[];
   /** The existing files of the work that an item has locked exclusively. */
   readonly locked: readonly string[];
+  readonly replaced: readonly ReplacedFile[];
+}
+
+/** A file that items have replaced as a whole, without reading it or testing its existence. */
+export interface ReplacedFile {
+  readonly path: string;
+  /** Omitted if the name was free. */
+  readonly old?: Pick<FileEntry, 'bytes' | 'modifiedNs'>;
 }
 
 /** The writes of a part that has changed nothing, or that has ended with a fallback. */
-export const noWrites: PartWrites = { changes: [], locked: [] };
+export const noWrites: PartWrites = { changes: [], locked: [], replaced: [] };
 
 /** The root folder of one worker. */
 export interface Mount {
-  /** Becomes true before the worker first reaches another machine. It stays true, because a connection can outlive its part. */
+  /** Becomes true before the worker reaches another machine. It stays true in the next part if a connection is still open. */
   readonly hasUsedNetwork: boolean;
+  /** Is called before a part first reaches another machine, and before it first changes or locks a file outside the caches. */
+  onFirst: ((act: 'network' | 'change') => void) | undefined;
   /** Forgets the answers about work folders, and the changes of the previous part. */
   beginPart(): Promise<void>;
   /** Calls `fallBack` first if the changes cannot be returned, for example because a file is still open for writing. */

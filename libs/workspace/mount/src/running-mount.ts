@@ -48,6 +48,7 @@ export async function spawnMount(
 export class RunningMount implements LaunchedProcess, Mount {
   pid = 0;
   hasUsedNetwork = false;
+  onFirst: Mount['onFirst'];
   readonly mount: Mount = this;
   /** The parent of the worker is the first process of its namespace. */
   readonly start = { parent: 1 };
@@ -121,7 +122,15 @@ export class RunningMount implements LaunchedProcess, Mount {
   /** @throws WorkerFilesLostError. */
   async beginPart(): Promise<void> {
     this.worker?.software?.beginPart();
-    await this.#daemon.request({ ask: 'beginPart', clockOffsetMs: this.source.clockOffsetMs });
+    const beginning = this.#daemon.request({ ask: 'beginPart', clockOffsetMs: this.source.clockOffsetMs });
+    await Promise.all([beginning, this.hasUsedNetwork && this.#watchNetwork()]);
+  }
+
+  async #watchNetwork(): Promise<void> {
+    // The notice of a new connection can arrive together with the reply.
+    this.hasUsedNetwork = false;
+    const { isConnected } = (await this.#init.request({ ask: 'watchNetwork' })) as { readonly isConnected: boolean };
+    this.hasUsedNetwork ||= isConnected;
   }
 
   /** Resolves when the daemon has handled all earlier messages. @throws WorkerFilesLostError. */
@@ -156,11 +165,16 @@ export class RunningMount implements LaunchedProcess, Mount {
   #take(notice: Notice): void {
     if ('failed' in notice) this.#failure ??= notice.failed;
     else if ('ended' in notice) this.#exit = toExit(notice.ended);
-    else if ('fallback' in notice) this.source.fallBack(notice.fallback);
-    else if ('connects' in notice) this.#permitNetwork();
+    else if ('fallback' in notice) {
+      this.source.fallBack(notice.fallback);
+      this.#init.send({ reply: 0 });
+    } else if ('connects' in notice) this.#permitNetwork();
     else if ('started' in notice) {
       this.pid = notice.started;
       this.#onStarted();
+    } else if (notice.ask === 'change') {
+      this.onFirst?.('change');
+      this.#daemon.send({ reply: notice.id, value: {} });
     } else {
       // A source that rejects has already ended the part, with its reason.
       void answer(this.source, notice).then(
@@ -174,6 +188,7 @@ export class RunningMount implements LaunchedProcess, Mount {
   #permitNetwork(): void {
     if (this.#isKilled) return this.#init.end();
     this.hasUsedNetwork = true;
+    this.onFirst?.('network');
     this.#init.send({ reply: 0 });
   }
 

@@ -23,8 +23,9 @@ export interface ImportLimit {
 /** The last report of a worker before its exit. */
 type Received = Pick<EndedRun, 'next' | 'failures'>;
 
-/** Returns whether the files of the items stay with the worker until the part ends, so that they are lost with it. */
-export const losesFiles = ({ assignment }: PartContext): boolean => assignment.remoteUse !== undefined;
+/** Returns whether the end of the worker takes files of the items before `end` with it. */
+export const losesFiles = ({ run }: PartContext, end: number): boolean =>
+  end > (run.setup.hooks?.readHeldFiles?.().intactUpTo ?? end);
 
 export const toEndedRun = (context: PartContext, { next, failures }: Received, begunUpTo: number): EndedRun => ({
   range: { from: context.assignment.from, to: context.assignment.to },
@@ -60,10 +61,15 @@ export function toExitOutcome(context: PartContext, exit: Exit, about: RunDetail
   };
   if (kind !== 'map') return toFailedOutcome(context, explainExit(context, from, exit, because));
   const explain = (item: number): Failure => explainExit(context, item, exit, because);
-  const run = losesFiles(context)
-    ? toLostRun(context, Math.max(received.next, begunUpTo))
-    : toEndedRun(context, received, begunUpTo);
-  return toCrashOutcome(run, blame(context, suspect, explain));
+  const interruption = blame(context, suspect, explain);
+  if (!losesFiles(context, received.next))
+    return toCrashOutcome(toEndedRun(context, received, begunUpTo), interruption);
+  const run = toLostRun(context, Math.max(received.next, begunUpTo));
+  // The finished items before the first effect have left nothing behind.
+  const { effectsFrom = from } = context.run.setup.hooks?.readHeldFiles?.() ?? {};
+  const next = Math.min(effectsFrom, received.next);
+  const lost = toCrashOutcome({ ...run, range: { ...run.range, from: next }, next }, interruption);
+  return next === from ? lost : { ...lost, unfinished: [{ from, to: next }, ...lost.unfinished] };
 }
 
 /** Returns an interruption in which the other items name the failure of the suspect. */

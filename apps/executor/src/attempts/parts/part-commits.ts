@@ -80,7 +80,6 @@ async function toGoneCommit(part: Part, { exit }: RunResult & { kind: 'gone' }, 
   const { context, sink } = part;
   if (context.assignment.kind === 'map' && about.begunUpTo <= context.assignment.from && !about.diedInShutdown)
     throw new Error('the worker has ended before it began an item');
-  if (about.diedInShutdown && losesFiles(context)) throw new NothingFinishedError();
   const commit = about.diedInShutdown
     ? toStoppedCommit(part, about, true)
     : createCommit(context, toExitOutcome(context, exit, about, sink), about.busyMs);
@@ -91,7 +90,7 @@ async function toGoneCommit(part: Part, { exit }: RunResult & { kind: 'gone' }, 
 /** @throws NothingFinishedError. */
 function toStoppedCommit({ context, sink }: Part, { busyMs, begunUpTo }: RunDetails, isSpent: boolean): Commit {
   const outcome = toStoppedOutcome(toEndedRun(context, sink, begunUpTo));
-  const isSpoiled = isSpent && context.run.setup.hooks?.mixesFilesOfItems === true;
+  const isSpoiled = isSpent && losesFiles(context, Math.max(sink.next, begunUpTo));
   if (outcome.done.length + outcome.failures.length === 0 || isSpoiled) throw new NothingFinishedError();
   const commit = createCommit(context, outcome, busyMs);
   // The leader decides how a job that stops ends.

@@ -82,6 +82,7 @@ export class PartInput implements PartItems {
     return toWork(spec, assignment, {
       journal: await hooks?.handOver?.(worker),
       mayHaveEffects,
+      endsAfterItem: hooks?.mustEndAfterItem?.(worker),
       store,
       signal,
       pages: watchFirstPage(pages, (isRead) => enter(isRead ? 'run' : 'fetch')),

@@ -82,6 +82,10 @@ export class PartResults implements ReportedResults {
     return new PartFiles(this.services, this.context, this.sink).complete(commit, worker, left);
   }
 
+  get receivedUpTo(): number {
+    return this.sink.next;
+  }
+
   get failures(): readonly ItemFailure[] {
     return this.sink.failures;
   }

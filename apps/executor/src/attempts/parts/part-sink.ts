@@ -214,6 +214,7 @@ export class PartSink implements WorkSink {
   }
 
   lock(call: ScriptLockRequest): Promise<ScriptLockReply> {
+    this.context.run.setup.hooks?.watchLock?.();
     return this.context.locks.ask(call);
   }
 

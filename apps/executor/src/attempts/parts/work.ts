@@ -22,6 +22,7 @@ interface Inputs {
   readonly stdin?: Pages | undefined;
   readonly journal?: WorkerJournal | undefined;
   readonly mayHaveEffects?: boolean;
+  readonly endsAfterItem?: boolean | undefined;
 }
 
 /** Converts an assignment to work for a worker, including the source of its input. */
@@ -46,8 +47,8 @@ export function toWork(spec: JobSpec, part: Assignment, inputs: Inputs): Work {
         kind: 'map',
         buckets: reduce ? spec.options.buckets : 0,
         items: toItems(spec, inputs.pages),
-        runMs: findTimeSlice(part)?.runMs,
         mayHaveEffects: inputs.mayHaveEffects,
+        runMs: inputs.endsAfterItem === true ? 0 : findTimeSlice(part)?.runMs,
         overlap: toOverlap(spec.options),
         journal: inputs.journal,
         jobSlot: part.jobSlot && (part.jobSlot - 1) * (spec.options.itemsPerSlot ?? 1) + 1,

@@ -53,8 +53,14 @@ def confine_writes(head: ScriptHead, own_folders: list[str]) -> None:
     wanted = head.get('workspace', {}).get('confinement')
     if wanted is None:
         return
+    # Only hosts with their own programs need its threads and sockets.
+    from . import network_watch
+
+    mark = network_watch.open_mark()
     native.prctl(native.PR_SET_NO_NEW_PRIVS, 1)
     landlock.restrict_writes(wanted['version'], [*own_folders, *wanted['writable']], wanted['devices'])
+    if mark is not None:
+        network_watch.watch_network(mark)
 
 
 def find_code_folder(head: ScriptHead) -> str | None:

@@ -18,6 +18,7 @@ const modules = [
   'channel',
   'records',
   'state',
+  'network_watch',
   'workspace',
   'convert_tables',
   'convert',

@@ -61,8 +61,9 @@ class CallWatch:
         services = LocalServices(root)
         self._uid, self._fall_back, self._names = plan['uid'], fall_back, name_calls()
         self._paths = Crossings(root, services.processes, plan.get('software', {}).get('folders', []))
+        self.connections = ConnectionWatch(services, self._paths, announce)
         self._checks: dict[str, Callable[[int, str, list[int]], int]] = {
-            **dict.fromkeys(CALLS, ConnectionWatch(services, self._paths, announce).check),
+            **dict.fromkeys(CALLS, self.connections.check),
             **dict.fromkeys(MOVES, self._check_move),
             **dict.fromkeys(OWNER_CALLS, self._check_owner),
             **dict.fromkeys(ATTRIBUTE_CALLS, self._check_attribute),

@@ -46,7 +46,18 @@ def list_writes(log: Log, software: JsonObject) -> JsonObject:
     # A folder gets its mode and its time after its content.
     folders = [node for node in changed if node.is_folder and node.changes]
     changes += [describe_old(log, node) for node in sorted(folders, key=lambda one: one.path, reverse=True)]
-    return {'changes': changes, 'locked': [node.origin for node in log.locked]}
+    # If an item has moved or removed a file, a new one can be the only copy of its content.
+    replaced = [] if early or late else list_replaced(log)
+    return {'changes': changes, 'locked': [node.origin for node in log.locked], 'replaced': replaced}
+
+
+def list_replaced(log: Log) -> list[JsonObject]:
+    """Returns the `ReplacedFile`s: those whose new content cannot depend on the old one."""
+    return [
+        {'path': path, **({'old': {name: node.entry[name] for name in ('bytes', 'modifiedNs')}} if node.entry else {})}
+        for path, node in log.replaced.items()
+        if node not in log.read and node not in log.locked
+    ]
 
 
 def wrap(change: JsonObject, node: Node | None = None) -> JsonObject:

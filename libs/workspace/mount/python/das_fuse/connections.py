@@ -33,7 +33,7 @@ NSCD = tuple(UNIX + path for path in (b'/var/run/nscd/socket\0', b'/run/nscd/soc
 
 
 class ConnectionWatch:
-    """`announce` is called once, before the first call to another machine continues."""
+    """`announce` is called before the first call to another machine continues."""
 
     def __init__(self, services: LocalServices, crossings: Crossings, announce: Callable[[], None]) -> None:
         self._services, self._crossings = services, crossings
@@ -58,6 +58,11 @@ class ConnectionWatch:
                 self._has_announced = True
             return 0
         raise Fallback('unsupported', detail='connects to ' + service)
+
+    def begin_part(self) -> bool:
+        """Returns whether a connection of an earlier part can still be open. Otherwise the next one is announced."""
+        self._has_announced = self._has_announced and self._services.has_network_socket()
+        return self._has_announced
 
     def _find_service(self, thread: int, address: bytes) -> str | None:
         path = address[2:].partition(b'\0')[0] if address.startswith(UNIX) else b''

@@ -33,6 +33,7 @@ class Init:
         self._plan, self._executor, self._daemon = plan, executor, daemon
         self._mounts = Mounts(plan['store'])
         self._step = 'namespaces'
+        self._watch: CallWatch
 
     def run(self) -> NoReturn:
         try:
@@ -40,8 +41,8 @@ class Init:
             if self._plan.get('isSoftware'):
                 self._keep_namespaces()
             self._add_folders()
-            watch = CallWatch(self._plan, self._mounts.root, self._fall_back, self._announce_network)
-            self._serve(*self._start_worker(), watch)
+            self._watch = CallWatch(self._plan, self._mounts.root, self._fall_back, self._announce_network)
+            self._serve(*self._start_worker())
         except EOFError:
             pass
         except Exception as fault:
@@ -141,7 +142,7 @@ class Init:
         # And /proc/self/exe would start the node's Python with the loader of the submitter (CVE-2019-5736).
         landlock.restrict_to_root()
 
-    def _serve(self, worker: int, listener: int, watch: CallWatch) -> None:
+    def _serve(self, worker: int, listener: int) -> None:
         awake, wake = os.pipe2(os.O_NONBLOCK)
         signal.signal(signal.SIGCHLD, lambda *_: None)
         # An item could send this signal, for which Python has a handler.
@@ -156,14 +157,18 @@ class Init:
                 for request in self._executor.receive():
                     self._handle(request)
             if listener in ready:
-                watch.answer(listener)
+                self._watch.answer(listener)
 
     def _fall_back(self, fallback: JsonObject) -> None:
-        self._executor.send({'fallback': fallback})
+        """Waits for the reply, so an item that ignores its error cannot report a result."""
+        self._tell({'fallback': fallback})
 
     def _announce_network(self) -> None:
         """Waits for the reply, so the executor cannot agree to a take-back after a request has left (ADR 27)."""
-        self._executor.send({'connects': True})
+        self._tell({'connects': True})
+
+    def _tell(self, notice: JsonObject) -> None:
+        self._executor.send(notice)
         has_reply = False
         while not has_reply:
             for message in self._executor.receive():
@@ -182,11 +187,14 @@ class Init:
                 return pid == worker
 
     def _handle(self, request: JsonObject) -> None:
+        value: JsonObject = {}
         try:
             if request['ask'] == 'show':
                 self._mounts.show_later(request['mount'])
+            elif request['ask'] == 'watchNetwork':
+                value['isConnected'] = self._watch.connections.begin_part()
             else:
                 self._mounts.resize_shared_memory(request['bytes'])
-            self._executor.send({'reply': request['id'], 'value': {}})
+            self._executor.send({'reply': request['id'], 'value': value})
         except OSError as fault:
             self._executor.send({'reply': request['id'], 'error': str(fault)})

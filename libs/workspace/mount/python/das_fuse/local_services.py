@@ -39,15 +39,22 @@ class LocalServices:
         """A socket of the node's owner can share the port, with another address, and could get the connection."""
         return bool(sockets) and sockets <= self._list_own()
 
-    def _list_own(self) -> set[bytes]:
+    def has_network_socket(self) -> bool:
+        """Returns False only if the processes of the mount have nothing but Unix sockets. Never raises."""
+        try:
+            return not self._list_own(FileNotFoundError) <= {row[6] for row in read_table('unix', 7)}
+        except OSError:
+            return True
+
+    def _list_own(self, ignored: type[OSError] = OSError) -> set[bytes]:
         """Returns the inode numbers of the sockets that the processes of the mount have open."""
         targets = []
         for process in filter(str.isdigit, os.listdir(self.processes)):
             folder = ('%s/%s/fd/' % (self.processes, process)).encode()
             # Processes end and close files at any time.
-            with contextlib.suppress(OSError):
+            with contextlib.suppress(ignored):
                 for name in os.listdir(folder):
-                    with contextlib.suppress(OSError):
+                    with contextlib.suppress(ignored):
                         targets.append(os.readlink(folder + name))
         return {target[8:-1] for target in targets if target.startswith(b'socket:[')}
 

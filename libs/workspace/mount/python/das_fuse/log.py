@@ -40,6 +40,8 @@ class Log:
         self.locked: set[Node] = set()
         # The old files of the work that have lost their names.
         self.removed: list[Node] = []
+        # The paths that got a whole new content without a test for their existence, each with the first node there.
+        self.replaced: dict[str, Node] = {}
         # Counts how often a missing name was looked up.
         self.misses: Counter[Name] = Counter()
         # The files of other users that were opened for reading. Their modes show the rights of the submitter.

@@ -154,8 +154,7 @@ class Operations:
 
     def _create(self, folder: Node, body: bytes) -> bytes:
         (flags, mode, umask), [name] = fuse.CREATE_IN.unpack_from(body), fuse.read_names(body, fuse.CREATE_IN.size)
-        is_appender = flags & (os.O_APPEND | os.O_EXCL | os.O_TRUNC) == os.O_APPEND
-        node = self._overlay.create(folder, name, mode, umask, is_appender)
+        node = self._overlay.create(folder, name, mode, umask, flags)
         return self._pack_entry(folder, name, node) + self._open_handle(node, flags & ~os.O_TRUNC)
 
     def _tmpfile(self, folder: Node, body: bytes) -> bytes:
@@ -172,18 +171,19 @@ class Operations:
     def _remove(self, folder: Node, body: bytes) -> None:
         self._overlay.remove(folder, *fuse.read_names(body))
 
-    def _rename(self, folder: Node, body: bytes, names_at: int = fuse.NUMBER_IN.size) -> None:
+    def _rename(self, folder: Node, body: bytes, names_at: int = fuse.NUMBER_IN.size, flags: int = 0) -> None:
         [number], (name, new_name) = fuse.NUMBER_IN.unpack_from(body), fuse.read_names(body, names_at)
         new_folder = self._tree.get(number)
-        self._overlay.rename(folder, name, new_folder, new_name)
+        self._overlay.rename(folder, name, new_folder, new_name, not flags & fuse.RENAME_NOREPLACE)
         # The new name inherits the timeout of the old one.
         self._names.keep(new_folder, new_name)
 
     def _rename2(self, folder: Node, body: bytes) -> None:
         # The kernel has already checked RENAME_NOREPLACE.
-        if fuse.RENAME2_IN.unpack_from(body)[1] & ~fuse.RENAME_NOREPLACE:
+        flags = fuse.RENAME2_IN.unpack_from(body)[1]
+        if flags & ~fuse.RENAME_NOREPLACE:
             raise Fallback('unsupported', folder.path, 'exchanges two files')
-        self._rename(folder, body, fuse.RENAME2_IN.size)
+        self._rename(folder, body, fuse.RENAME2_IN.size, flags)
 
     def _open(self, node: Node, body: bytes) -> bytes:
         return self._open_handle(node, *fuse.OPEN_IN.unpack_from(body))
@@ -236,10 +236,11 @@ class Operations:
         return fuse.OPEN_OUT.pack(handle, 0)
 
     def _check_folder_locks(self) -> None:
-        folders, self._unlisted, locked = self._unlisted, {}, list_kernel_locks()
-        for folder in folders.values():
+        locked = list_kernel_locks()
+        for folder in self._unlisted.values():
             if folder.number in locked:
                 self._overlay.lock(folder)
+        self._unlisted = {}
 
     def _readdir(self, folder: Node, body: bytes) -> bytes:
         handle, offset, size, _ = fuse.TRANSFER_IN.unpack_from(body)

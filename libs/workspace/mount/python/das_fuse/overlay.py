@@ -66,6 +66,8 @@ class Overlay:
             raise Fallback('read', node.path)
         if flags & os.O_TRUNC:
             self.truncate(node, 0)
+            if node.entry:
+                self.log.replaced[node.path] = node
         if is_writer:
             self.log.changed[node] = None
         elif node.entry.get('isForeign'):
@@ -145,19 +147,23 @@ class Overlay:
     def lock(self, node: Node) -> None:
         """Is called for an exclusive lock, which other machines cannot see. The executor knows what the items name."""
         if node.zone == 'work':
+            self.tree.source.announce_change()
             self.log.expect(node)
             self.log.locked.update([node] if node.entry else [])
         elif not is_discarded_zone(node.zone):
             raise Fallback('shared', node.path)
 
-    def create(self, folder: Node, name: str, mode: int, umask: int, is_appender: bool = False) -> Node:
+    def create(self, folder: Node, name: str, mode: int, umask: int, flags: int = os.O_EXCL) -> Node:
         path, zone = self._claim_free(folder, name)
         node = self._create_node(folder, path, zone, mode, umask)
         if zone == 'work':
             node.content.origin = self.log.expect_free(folder, name)
             # A further lookup was a test whether the file exists, for example to write a header.
-            if node.origin and (node.is_folder or (is_appender and self.log.misses[folder, name] <= 1)):
+            way = flags & (os.O_APPEND | os.O_EXCL | os.O_TRUNC) if self.log.misses[folder, name] <= 1 else os.O_EXCL
+            if node.origin and (node.is_folder or way == os.O_APPEND):
                 self.log.mergeable[node] = node.origin
+            if node.origin and way == os.O_TRUNC:
+                self.log.replaced[path] = node
             if node.is_folder and mode & 0o1700 != 0o700:
                 self.change(node, 'mode')
         self._set_name(folder, name, node, zone)
@@ -200,7 +206,7 @@ class Overlay:
         self._note_unlink(node)
         self._set_name(folder, name, None, node.zone)
 
-    def rename(self, folder: Node, name: str, new_folder: Node, new_name: str) -> None:
+    def rename(self, folder: Node, name: str, new_folder: Node, new_name: str, may_replace: bool) -> None:
         node, replaced = self._require(folder, name), self.tree.find(new_folder, new_name)
         zone = replaced.zone if replaced else self._claim_free(new_folder, new_name)[1]
         path, old_zone = os.path.join(new_folder.path, new_name), node.zone
@@ -216,7 +222,9 @@ class Overlay:
             self._note_unlink(replaced)
         if zone == 'work':
             self.log.rename(node, new_folder, path, replaced)
-            self.log.expect_free(new_folder, new_name)
+            is_untested = self.log.expect_free(new_folder, new_name) and self.log.misses[new_folder, new_name] <= 1
+            if may_replace and (replaced.entry if replaced else is_untested):
+                self.log.replaced.setdefault(path, replaced or node)
         for inner_path, inner in ((path, node), *list_descendants(node, path)):
             inner.path = inner_path
             self.log.moved.append(inner)
@@ -250,6 +258,8 @@ class Overlay:
             raise Fallback('write', path)
         if self.has_ended and zone != 'cache':
             raise Fallback('unsupported', path, 'changes a file after its part has ended')
+        if zone != 'cache':
+            self.tree.source.announce_change()
 
     def _check_removal(self, node: Node) -> None:
         self._check_zone(node.path, node.zone)

@@ -88,6 +88,10 @@ class Source:
         """Returns when the executor knows the fallback."""
         self._ask(('fallBack', *fallback.fields.values()), {'ask': 'fallBack', 'reason': fallback.fields})
 
+    def announce_change(self) -> None:
+        """Returns when the executor knows that this part changes something. It notes which item is the first to do so."""
+        self._ask(('change',), {'ask': 'change'})
+
     def accept(self, reply: JsonObject, resume: Callable[[Key], None]) -> None:
         """Stores an answer, and resumes the requests that wait for it. Only these see a failure."""
         key = self._keys.pop(reply['reply'])

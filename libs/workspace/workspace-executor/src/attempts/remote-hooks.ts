@@ -18,14 +18,19 @@ export function createRemoteHooks(
       return part.begin(worker, attempt.items.readTexts());
     },
     watchItems: (pages) => part.watchItems?.(pages) ?? pages,
+    mustEndAfterItem: (worker) => part.effects.begin(worker),
     watchStderr(text) {
       // The kernel does not report that a process has reached a limit of `ulimit`, but a program usually prints it.
       const detail = `writes to standard error, and may have reached ${lowerLimits.join(' or ')}`;
-      if (lowerLimits.length > 0) part.requestFallback({ kind: 'unsupported', detail });
+      if (lowerLimits.length > 0 && part.mayFallBack) part.requestFallback({ kind: 'unsupported', detail });
       part.watchStderr?.(text);
     },
+    watchLock: () => part.effects.addEffect(true),
     writePage: part.writePage,
-    mixesFilesOfItems: true,
+    readHeldFiles: () => ({
+      intactUpTo: part.effects.intactUpTo,
+      effectsFrom: part.mayHaveEffects ? part.effects.effectsFrom : undefined,
+    }),
     readFetchedBytes: () => part.fetchedBytes,
     ...createReturnHooks(part, attempt, slot),
   };
@@ -35,8 +40,9 @@ function createReturnHooks(part: RemotePart, attempt: AttemptView, slot: Slot | 
   /** Set if the changes still travel, without the worker. */
   let detached: Promise<void> | undefined;
   return {
-    complete: (commit, worker) =>
+    complete: (commit, worker, end) =>
       new Promise((resolve, reject) => {
+        if (end?.kind === 'ended' && end.isSpent !== true) part.effects.end();
         const detach = (): void => {
           detached = returning;
           resolve(commit);

@@ -1,6 +1,7 @@
-import { type RemoteProgress, mayRunAgain } from '@das/contracts';
+import { type RemoteProgress, limits, mayRunAgain } from '@das/contracts';
 import type { AttemptView, RemoteControl } from '@das/environments';
 import type { Clock } from '@das/kernel';
+import { PartFallbackError } from '../remote/attempt-file-session.js';
 import type { RemotePart } from '../remote/remote-part.js';
 import { WaitMeter } from '../remote/wait-meter.js';
 
@@ -9,6 +10,7 @@ export class TakeBack implements RemoteControl {
   #meter: WaitMeter | undefined;
   #part: RemotePart | undefined;
   #isFinal: boolean;
+  #refusal: RemoteProgress['refusal'];
 
   constructor(private readonly attempt: AttemptView) {
     const { spec, assignment } = attempt;
@@ -17,12 +19,12 @@ export class TakeBack implements RemoteControl {
 
   /** Whether a remote attempt has done something that the discarding of its changes does not undo. */
   get mayHaveEffects(): boolean {
-    const { write = [] } = this.attempt.spec.options;
-    return write.length > 0 || this.attempt.hasOtherEffects() || this.#part?.mustStay === true;
+    return this.#part?.mayHaveEffects === true;
   }
 
   get #mustStay(): boolean {
-    return this.#isFinal || !mayRunAgain({ mayHaveEffects: this.mayHaveEffects });
+    const mayHaveEffects = this.mayHaveEffects || this.attempt.hasOtherEffects();
+    return this.#isFinal || this.#part?.mustStay === true || !mayRunAgain({ mayHaveEffects });
   }
 
   /** Must be called when the attempt gets its slot. */
@@ -47,10 +49,19 @@ export class TakeBack implements RemoteControl {
     this.#isFinal = true;
   }
 
+  /** Must be called if items fail because their part cannot fall back. The remaining items then stay local. */
+  giveUp(cause: unknown): void {
+    if (!(cause instanceof PartFallbackError) || this.attempt.assignment.remoteUse !== 'trial') return;
+    const { message, hint, topic } = cause;
+    this.#refusal = { message: message.slice(0, limits.messageChars), hint, topic };
+    this.#part?.leaveJob(cause);
+  }
+
   describe(): { readonly remoteProgress?: RemoteProgress } {
     if (this.#meter === undefined) return {};
     const { fetchedBytes: bytes = 0, requests = 0 } = this.#part ?? {};
-    return { remoteProgress: { ...this.#meter.read(), bytes, requests, ...(this.#mustStay && { mustStay: true }) } };
+    const state = { ...(this.#mustStay && { mustStay: true }), ...(this.#refusal && { refusal: this.#refusal }) };
+    return { remoteProgress: { ...this.#meter.read(), bytes, requests, ...state } };
   }
 
   /** It never waits, so no effect can begin after the decision. */

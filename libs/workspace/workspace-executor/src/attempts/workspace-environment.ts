@@ -4,7 +4,7 @@ import type { Clock } from '@das/kernel';
 import type { Environments, WorkspaceSetup } from '../environments/workspace-setup.js';
 import { LocalRecords, type RecordsContext } from '../records/local-records.js';
 import type { RemoteJobs } from '../remote/remote-jobs.js';
-import { findCause, toFinalError } from './remote-errors.js';
+import { failBegunItems, findCause, toFinalError } from './remote-errors.js';
 import { createRemoteHooks } from './remote-hooks.js';
 import { TakeBack } from './take-back.js';
 
@@ -67,7 +67,13 @@ export class WorkspaceEnvironment implements Environment {
   async explain(thrown: unknown): Promise<unknown> {
     this.remote.end();
     const part = this.#setup?.remotePart;
-    return toFinalError(part === undefined ? thrown : await findCause(thrown, part, this.attempt), this.attempt);
+    if (part === undefined) return toFinalError(thrown, this.attempt);
+    const cause = findCause(thrown, part, this.attempt);
+    const pending = await part.requestHint();
+    const failed = failBegunItems(cause, part, this.attempt, this.mayHaveEffects());
+    // The answer of the submitter can permit the path for the remaining items.
+    if (failed !== undefined && pending === undefined) this.remote.giveUp(cause);
+    return failed ?? toFinalError(pending ?? cause, this.attempt);
   }
 
   onCommit(request: CommitRequest): void {

@@ -15,8 +15,11 @@ import { prefetchInputs } from './prefetch/inputs.js';
 import { Profiles } from './prefetch/profiles.js';
 import type { RemoteJob } from './remote-job.js';
 
-const succeeded = { request: { failures: [] }, keepsOutput: true } as unknown as Commit;
-const failed = { request: { failures: [{ item: 7, message: 'SIGILL' }] }, keepsOutput: true } as unknown as Commit;
+const succeeded = { request: { done: [], failures: [] }, keepsOutput: true } as unknown as Commit;
+const failed = {
+  request: { done: [], failures: [{ item: 7, message: 'SIGILL' }] },
+  keepsOutput: true,
+} as unknown as Commit;
 
 afterEach(closeMachines);
 
@@ -24,10 +27,10 @@ let attempts = 0;
 
 async function startPart(machines: Machines, job = createJob(machines), items = ['a.txt'], remoteUse = 'trial') {
   const attempt = { generation: 1, part: partIdSchema.parse(`map:${(attempts += 1)}-99`), attempt: 1 };
-  const spec = { input: { kind: 'blocks', files: true } } as JobSpec;
+  const spec = { options: {}, input: { kind: 'blocks', files: true } } as JobSpec;
   const part = new MountPart({
     spec,
-    assignment: { ...attempt, remoteUse } as Assignment,
+    assignment: { ...attempt, from: 0, to: 99, remoteUse } as Assignment,
     job,
     signal: new AbortController().signal,
   });
@@ -37,7 +40,7 @@ async function startPart(machines: Machines, job = createJob(machines), items = 
   await part.recover();
   const changes: MountChange[] = [];
   const locked: string[] = [];
-  const mount = { beginPart: async () => undefined, endPart: async () => ({ changes, locked }) };
+  const mount = { beginPart: async () => undefined, endPart: async () => ({ changes, locked, replaced: [] }) };
   const signal = jest.fn();
   let source!: MountSource;
   const launcher = part.createLauncher(async (given) => ((source = given), { mount, signal } as never));
@@ -64,6 +67,7 @@ async function startPart(machines: Machines, job = createJob(machines), items = 
   };
   return {
     part,
+    useNetwork: () => (part.effects.begin(worker), part.effects.addEffect()),
     revision,
     signal,
     read,
@@ -390,6 +394,19 @@ it('leaves a failure to a local node, unless the attempt is final', async () => 
   });
   await final.complete(failed);
   expect(readdirSync(machines.folder)).toEqual(['a.txt', 'b.txt', 'of-final']);
+});
+
+it('counts the failure of an item that has used the network, and leaves the job after three in a row', async () => {
+  const machines = await createMachines();
+  const job = createJob(machines);
+  for (const name of ['1', '2', '3']) {
+    const { useNetwork, write, complete } = await startPart(machines, job);
+    useNetwork();
+    await write(name, Buffer.of());
+    await complete(failed);
+  }
+  expect(readdirSync(machines.folder)).toEqual(['1', '2', '3', 'a.txt', 'b.txt']);
+  await expect(startPart(machines, job)).rejects.toThrow('3 items in a row have failed there');
 });
 
 it.each(['memory', 'processes'] as const)(

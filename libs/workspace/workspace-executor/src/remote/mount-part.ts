@@ -1,4 +1,4 @@
-import type { Mount, MountChange, SoftwareUser } from '@das/mount';
+import type { Mount, MountChange, ReplacedFile, SoftwareUser } from '@das/mount';
 import { discardInputChanges, listChangedPaths } from '@das/transfer-folders';
 import type { LaunchedProcess, Launcher } from '@das/sandbox';
 import type { Pages, PooledWorker } from '@das/workers';
@@ -27,16 +27,11 @@ export class MountPart extends RemotePart {
   readonly #items: Uint8Array[] = [];
   #itemBytes = 0;
   #hasPrefetched = false;
-  #mount: Mount | undefined;
   /** Set if the items work on copies of their inputs. */
   #copyingItems: PartItems | undefined;
 
   override get isWaiting(): boolean {
     return this.#worker?.isWaiting === true;
-  }
-
-  protected override get mayHaveEffects(): boolean {
-    return this.#mount?.hasUsedNetwork === true;
   }
 
   /** Returns the revision for the worker. The same request brings the files of the first items. @throws like {@link readSettings}. */
@@ -69,11 +64,12 @@ export class MountPart extends RemotePart {
     const { job, spec, assignment } = this.context;
     const { mount, source } = mounts.get((this.process = worker.process))!;
     this.#worker = source;
-    this.#mount = mount;
+    mount.onFirst = (act) => (act === 'network' ? this.effects.addEffect(true) : this.effects.addChange(true));
     source.connect(this.source, this.meter);
     this.session.check();
     if (job.settings?.transfer?.keepsInputs) this.#copyingItems = await readPartItems(spec, assignment.from, items);
     if (worker.loaded) await mount.beginPart();
+    if (mount.hasUsedNetwork) this.effects.addEffect();
   }
 
   /** Begins to fetch the files that the first page of items names. Further calls do nothing. */
@@ -95,8 +91,10 @@ export class MountPart extends RemotePart {
 
   protected override async listChanges(worker: PooledWorker): Promise<readonly MountChange[]> {
     const { mount, source } = mounts.get(worker.process)!;
-    const { changes, locked } = await mount.endPart().finally(() => source.connect());
-    this.#checkLocks(locked);
+    const writes = await mount.endPart().finally(() => source.connect());
+    this.#checkLocks(writes.locked);
+    // A part that may run again resolves a conflict in that way, which keeps the content of each item.
+    const changes = this.mayHaveEffects ? markYielding(writes.changes, writes.replaced) : writes.changes;
     if (this.#copyingItems === undefined) return changes;
     const changed = listChangedPaths(changes.map(({ change }) => change));
     return discardInputChanges(changes, await findCopies(this.session, this.#copyingItems, changed));
@@ -113,4 +111,13 @@ export class MountPart extends RemotePart {
   #listPaths(page: Uint8Array): string[] {
     return listItemPaths(page, this.context.job.settings?.folder ?? '/', this.context.spec.input);
   }
+}
+
+/** Lets the last writer of these files win. */
+function markYielding(changes: readonly MountChange[], replaced: readonly ReplacedFile[]): MountChange[] {
+  const files = new Map(replaced.map(({ path, ...yields }) => [path, yields]));
+  return changes.map((one) => {
+    const yields = files.get(one.change.path);
+    return one.change.kind === 'expect' && yields !== undefined ? { change: { ...one.change, yields } } : one;
+  });
 }

@@ -47,6 +47,12 @@ export class RemoteJob {
   revision = 0;
   profile = new Profile();
   hasBegun = false;
+  /** Items have had both effects and changes, so each part ends after its first item. */
+  returnsEachItem = false;
+  /** The number of items that have failed here since the last success, and that no local node could confirm. */
+  failuresInRow = 0;
+  /** Set if further items would probably fail here. Each part that can run locally then falls back before it begins. */
+  refusal: Error | undefined;
   /** The monotonic time since which the job has had no part and no worker here (ms). */
   idleSince: number | undefined;
   #settings: RemoteSettings | undefined;

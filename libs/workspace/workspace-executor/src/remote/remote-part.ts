@@ -1,4 +1,11 @@
-import { type Assignment, type FallbackReason, type JobSpec, nameItem, benignEndReasons } from '@das/contracts';
+import {
+  type Assignment,
+  type FallbackReason,
+  type JobSpec,
+  benignEndReasons,
+  mayRunAgain,
+  nameItem,
+} from '@das/contracts';
 import { type RemoteSettings, recordedBytesMax } from '@das/contracts/file-protocol';
 import { type Commit, type FilledRow, type RecordedPart, findQuietCode } from '@das/executor-core';
 import { encodeResults } from '@das/local-workspaces';
@@ -12,6 +19,7 @@ import { holdChanges, returnChanges } from './return-changes.js';
 import { recoverResults } from './recorded-results.js';
 import { PartFallbackError, AttemptFileSession } from './attempt-file-session.js';
 import { AccessPendingError } from './file-link.js';
+import { PartEffects } from './part-effects.js';
 import type { WaitMeter } from './wait-meter.js';
 
 export interface RemotePartContext {
@@ -22,8 +30,14 @@ export interface RemotePartContext {
   readonly signal: AbortSignal;
 }
 
+/** A node leaves a job after this number of failures in a row that no local node could confirm. */
+const failuresInRowMax = 3;
+
+const createNodeRefusal = (message: string): Error => new NodeIncompatibleError('WORKSPACE_UNAVAILABLE', message, '');
+
 /** Connects one attempt to the files of the submitter, and returns its changes before it commits (ADR 27). */
 export abstract class RemotePart {
+  readonly effects: PartEffects;
   protected readonly session: AttemptFileSession;
   /** The worker that a failure of the session kills. */
   protected process: LaunchedProcess | undefined;
@@ -31,13 +45,17 @@ export abstract class RemotePart {
   #fallbackReason: FallbackReason | undefined;
   /** Set when the part has ended. */
   #isFinal = false;
+  /** Set when the items have ended. A cause that appears later can concern any of them. */
+  #isCompleting = false;
   #requests = 0;
   meter: WaitMeter | undefined;
   #fetchedBytes = 0;
   #recovering: Promise<RecordedPart | undefined> | undefined;
 
   constructor(protected readonly context: RemotePartContext) {
-    const { assignment, job, signal } = context;
+    const { spec, assignment, job, signal } = context;
+    this.effects = new PartEffects(assignment, job);
+    if (spec.options.write?.length) this.effects.addEffect();
     this.session = new AttemptFileSession(job, () => this.process?.signal('SIGKILL'), this.interpret?.bind(this));
     this.session.attach(assignment, signal);
   }
@@ -61,13 +79,30 @@ export abstract class RemotePart {
     return (this.#requests += this.context.job.link.takeRequestCount());
   }
 
-  /** Whether the part has possibly had an effect that a second run would repeat. */
+  /** Whether it is too late to discard the part, because its changes can appear at any time. */
   get mustStay(): boolean {
-    return this.#isFinal || this.session.hasAskedForReplay || this.mayHaveEffects;
+    return this.#isFinal || this.session.hasAskedForReplay;
   }
 
   /** Whether the items have possibly changed more than the files that return. */
-  protected abstract get mayHaveEffects(): boolean;
+  get mayHaveEffects(): boolean {
+    return this.effects.effectsFrom !== undefined;
+  }
+
+  /** The end of the items whose results stay valid after {@link failure}. */
+  get intactUpTo(): number {
+    return this.#isCompleting ? this.context.assignment.from : this.effects.intactUpTo;
+  }
+
+  /** Whether a local node can run the part again, to find out if this machine has spoiled its result. */
+  get mayFallBack(): boolean {
+    return this.context.assignment.remoteUse === 'trial' && mayRunAgain({ mayHaveEffects: this.mayHaveEffects });
+  }
+
+  /** Lets the further parts of the job on this node fall back before they begin. */
+  leaveJob(cause: Error): void {
+    this.context.job.refusal ??= cause;
+  }
 
   /** Sends a page of large output on the stream. @throws {@link failure}. */
   readonly writePage: WritePage = async (key, page, content) =>
@@ -90,7 +125,8 @@ export abstract class RemotePart {
 
   /** Returns the variables and the other settings of the submitter. @throws NodeIncompatibleError; StoppedError. */
   async readSettings(): Promise<RemoteSettings> {
-    const { job } = this.context;
+    const { job, assignment } = this.context;
+    if (job.refusal !== undefined && assignment.remoteUse === 'trial') throw job.refusal;
     return (
       job.settings ??
       job.adoptSettings(this.session.expect(await this.session.guard(job.describe()), 'describe').settings)
@@ -148,19 +184,36 @@ export abstract class RemotePart {
     onDetached?: () => void,
   ): Promise<void> {
     this.session.check();
+    this.#isCompleting = worker.alive;
     this.checkResults(commit, worker);
     const changes = await this.listChanges(worker).catch((error: unknown) => {
-      // The files of a worker end with it, so only a commit without results is still true.
-      if (commit.keepsOutput || !(error instanceof WorkerFilesLostError)) throw error;
+      // The files of a worker end with it, so only the results of items without files are still true.
+      if (this.#needsFiles(commit) || !(error instanceof WorkerFilesLostError)) throw error;
       return [];
     });
-    await this.#checkLimits(worker);
+    await this.#checkLimits(commit, worker);
     this.session.check();
     if (changes.length > 0) await this.#return(changes, this.#encode(commit, await readRows()), onDetached);
+    this.#countFailures(commit);
     this.#isFinal = true;
     this.#hasReturned = changes.length > 0;
     // The next part may get this worker, and a late error of this one must not kill it.
     this.process = undefined;
+  }
+
+  /** A machine that cannot reach a service fails its items quickly, and so would get most of the job. */
+  #countFailures({ request: { done, failures } }: Commit): void {
+    const { job } = this.context;
+    if (!this.mayHaveEffects) return;
+    job.failuresInRow = done.length > 0 ? 0 : job.failuresInRow + failures.length;
+    if (job.failuresInRow >= failuresInRowMax)
+      this.leaveJob(
+        createNodeRefusal(`${job.failuresInRow} items in a row have failed there, and could not run again`),
+      );
+  }
+
+  #needsFiles({ request }: Commit): boolean {
+    return request.done.some(({ to }) => to > this.intactUpTo);
   }
 
   /** Returns the log of the part. @throws WorkerFilesLostError if the worker has exited; {@link failure}. */
@@ -192,15 +245,15 @@ export abstract class RemotePart {
     throw this.session.fallBack({ kind: 'unsupported', detail });
   }
 
-  /** Remote execution can be the cause of a failure, so only a local node may count one. It has done so for the codes of the assignment. */
+  /** Remote execution can be the cause of a failure, so a local node confirms it if it may. It has done so for the codes of the assignment. */
   protected checkResults({ request: { fatal, failures } }: Commit, _worker: PooledWorker): void {
-    const { remoteUse, confirmedCodes = [] } = this.context.assignment;
+    const { confirmedCodes = [] } = this.context.assignment;
     // A fallback would start an aborted item again.
     const failed = failures.find(
       (one) => one.code !== 'ITEM_ABORTED' && !confirmedCodes.includes(findQuietCode(one) ?? 0),
     );
     const failure = fatal ?? failed;
-    if (failure === undefined || remoteUse !== 'trial') return;
+    if (failure === undefined || !this.mayFallBack) return;
     const [item, exitCode] = fatal === undefined ? [failed?.item, findQuietCode(failed)] : [];
     const message = `${item === undefined ? 'the script' : nameItem(item)} failed there: ${failure.message}`;
     throw this.session.fail(
@@ -209,11 +262,15 @@ export abstract class RemotePart {
   }
 
   /** A pipeline can succeed although a limit of the node has stopped one of its programs. */
-  async #checkLimits(worker: PooledWorker): Promise<void> {
+  async #checkLimits({ request }: Commit, worker: PooledWorker): Promise<void> {
     if (this.context.assignment.remoteUse !== 'trial') return;
     const { memory, processes } = await worker.readLimitHits();
     const detail = `reaches the limit of ${memory ? 'memory' : 'processes'} there`;
-    if (memory || processes) throw this.session.fallBack({ kind: 'unsupported', detail });
+    if (memory || processes) {
+      if (this.mayFallBack || request.failures.length === 0)
+        throw this.session.fallBack({ kind: 'unsupported', detail });
+      this.leaveJob(createNodeRefusal(`an item ${detail}`));
+    }
     if (this.#fallbackReason !== undefined) throw this.session.fallBack(this.#fallbackReason);
   }
 }

@@ -60,7 +60,8 @@ export async function createTransferHost(
   const place = { folder: createTestFolder() };
   // As for a real worker: the copy of a folder that the person cannot list has the same mode.
   afterFile(() => removeFolder(place.folder));
-  const worker = { place, alive: true, process: { signal: () => undefined }, readLimitHits: async () => ({}) };
+  const gone = new Promise((resolve) => afterFile(() => resolve(undefined)));
+  const worker = { place, gone, alive: true, process: { signal: () => undefined }, readLimitHits: async () => ({}) };
   const copy = getTransferRoot(place.folder) + machines.folder;
   const shell = (line: string): string =>
     execFileSync('bash', ['-ec', line], { cwd: machines.folder }).toString('latin1');
@@ -77,9 +78,10 @@ export async function createTransferHost(
   /** Runs the items, and returns their output. The part is not complete yet. */
   async function start(items: readonly Item[]) {
     const id = partIdSchema.parse(`map:${(parts += 1)}-99`);
-    const assignment = { job: 'j', generation: 1, part: id, attempt: 1, from: 0, remoteUse: use } as Assignment;
+    const range = { from: 0, to: items.length };
+    const assignment = { job: 'j', generation: 1, part: id, attempt: 1, ...range, remoteUse: use } as Assignment;
     const part = new TransferPart({
-      spec: { input: {} } as JobSpec,
+      spec: { input: {}, options: {} } as JobSpec,
       assignment,
       job,
       signal: new AbortController().signal,

@@ -14,7 +14,8 @@ import { type WorkspaceJob, listOwnNodes } from './workspace-job.js';
 /** Updates the facts from which the other functions of this file decide. */
 export function updateEstimates(state: AssignerState, job: WorkspaceJob, now: number): void {
   const { fits } = job;
-  fits.hasOnlyPinnedWork = fits.waitingSince !== undefined && findNextPortable(job) === undefined && !canCut(job);
+  fits.hasOnlyPinnedWork =
+    fits.waitingSince !== undefined && (fits.staysLocal || (findNextPortable(job) === undefined && !canCut(job)));
   if (fits.limited.size > 0) fits.remoteBenefit = estimateRemoteBenefit(state, job, now);
 }
 
@@ -48,7 +49,7 @@ export function givesWay(job: WorkspaceJob, { node, slots }: TrackedNode): boole
   const { remoteBenefit, scores } = fits;
   if (fits.isFetching(node) && attempts.countOn(node) === 0 && !remoteBenefit.admitsColdNode) return true;
   if (fits.getRemoteUse(node) !== 'trial') return false;
-  if (isSerial(job) && pending.peek(false) !== pending.peekPortable()) return true;
+  if (fits.staysLocal || (isSerial(job) && pending.peek(false) !== pending.peekPortable())) return true;
   // Without the limit of suspicions, a node that fails every item would pin all parts of the job.
   if (fits.hasOnlyPinnedWork || (parts.suspicions.get(node) ?? 0) >= slots) return true;
   // The last items stay local if one of them would end later on the remote node than all of them would locally.

@@ -522,3 +522,12 @@ it('a job that has lost its only host says that das connects again', () => {
   lose('lab');
   expect(listNotes().at(-1)).toMatch(/^the job waits. It has lost lab. das connects to an SSH host again/);
 });
+
+it('keeps the remaining items local after an item could not fall back, and records the cause', () => {
+  startTrial();
+  const refusal = { message: sentHome.message, topic: { kind: 'access', topic: 'read' } } as const;
+  const remoteProgress = { elapsedMs: 1, waitedMs: 0, bytes: 0, requests: 0, refusal };
+  expect(listSent(commit('lab', { remoteProgress }))).toEqual([]);
+  expect(listSent(commit('own'))).toEqual([expect.stringMatching(/^own .* plain$/)]);
+  expect(listCauses()).toEqual(['access: an item reads ~/.rc']);
+});

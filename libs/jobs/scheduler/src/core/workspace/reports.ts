@@ -48,10 +48,15 @@ function announceMissingFiles({ outbox }: AssignerState, job: WorkspaceJob, node
 export function recordRemoteCommit(
   state: AssignerState,
   job: WorkspaceJob,
-  { node, isRemote }: CommittedAttempt,
+  { node, isRemote, remoteProgress }: CommittedAttempt,
   now: number,
 ): void {
   if (isRemote !== true || !mayUseRemoteNodes(job)) return;
+  const refusal = remoteProgress?.refusal;
+  if (refusal !== undefined) {
+    job.fits.staysLocal = true;
+    recordCause(state, job, node, toNodeCause(refusal, refusal.topic));
+  }
   job.fits.scores.clearStrikes(node);
   applyFit(state, job, node, { kind: 'committedRemotely', epoch: getEpoch(state, node) }, now);
 }

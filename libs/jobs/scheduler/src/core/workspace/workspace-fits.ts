@@ -45,6 +45,8 @@ export class WorkspaceFits extends JobFits {
   readonly #attempts = new WeakMap<LiveAttempt, AttemptFacts>();
   /** True while a node possibly runs the job locally. */
   hasLocalNode = true;
+  /** An item has failed because it could not fall back. The same cause would fail more, so no further part is on trial. */
+  staysLocal = false;
   /** True if all parts that wait must run locally. */
   hasOnlyPinnedWork = false;
   /** Time at which a part has last started locally. */

@@ -81,6 +81,17 @@ export function resubmissionRules(given: NewScenario): void {
       return job;
     };
 
+    it('pins an item that a remote node has refused, and no other', async () => {
+      const job = await s.createWithItems(createLines(0, 2), 2, { options: { retries: 0 } });
+      const [part] = await s.assign(job, [0, 2]);
+      const message = '"code":"REMOTE_REFUSED"';
+      const failures = ['REMOTE_REFUSED', 'ITEM_FAILED'].map((code, item) => ({ code, message, item }));
+      await s.commit(job, part!, { done: [], more: { failures } });
+      await s.advance(job, 'failed');
+      const { parts } = await s.store.loadParts({ job: await retry(s, job, 'failed', 2), generation: 1 });
+      expect(parts.map(({ pin }) => pin)).toEqual([{}, undefined]);
+    });
+
     it('keeps the jobs that it continues from being deleted, and is deleted only after its end', async () => {
       const first = await failedJob(s);
       const second = await retry(s, first);

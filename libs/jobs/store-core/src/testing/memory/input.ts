@@ -89,7 +89,10 @@ function startJob(
 function continueJob(job: MemoryJob, before: MemoryJob, items: 'failed' | 'all'): void {
   job.inputOf = before.inputOf ?? before;
   if (items === 'all') return;
-  const gaps = [...before.parts.values()].filter(isGap).map(({ from, to }) => createPart('map', from, to, 0));
+  const gaps = [...before.parts.values()].filter(isGap).map(({ from, to, failure }) => ({
+    ...createPart('map', from, to, 0),
+    ...(failure?.code === 'REMOTE_REFUSED' && { pin: {} }),
+  }));
   job.parts = new Map(gaps.map((part) => [part.part, part]));
   job.cut = before.cut;
   job.kept = gaps.reduce((kept, { from, to }) => kept - (to - from), before.cut);

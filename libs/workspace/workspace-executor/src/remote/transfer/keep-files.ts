@@ -1,9 +1,10 @@
-import type { ItemFailure } from '@das/contracts';
-import { type Commit, toFailedOnlyOutcome } from '@das/executor-core';
+import { type ItemFailure, type Range, mayRunAgain } from '@das/contracts';
+import type { Commit, PartOutcome } from '@das/executor-core';
 import { encodeResults } from '@das/local-workspaces';
 import { type FolderStates, listKeptChanges } from '@das/transfer-folders';
 import { suggestReturn } from '@das/path-rules';
 import { ItemsFailedError } from '@das/environments';
+import { toRefusedOutcome } from '../../core/refused-outcome.js';
 import { noPrefetchPaths } from '../prefetch/prefetched-replies.js';
 import type { RemotePartContext } from '../remote-part.js';
 import { returnChanges } from '../return-changes.js';
@@ -16,6 +17,7 @@ interface FallbackPart {
   readonly commit: Commit;
   readonly folder: TransferFolder;
   readonly states: FolderStates;
+  readonly mayHaveEffects: boolean;
 }
 
 /**
@@ -24,17 +26,17 @@ interface FallbackPart {
  */
 export async function keepFiles(
   { job, assignment, signal }: RemotePartContext,
-  { error, commit, folder, states }: FallbackPart,
+  { error, commit, folder, states, mayHaveEffects }: FallbackPart,
 ): Promise<ItemsFailedError | undefined> {
   const keptIn = `das-kept-${assignment.job}/item-${assignment.from + 1}`;
   const { folder: jobFolder } = error.settings;
   const kept = listKeptChanges(states, jobFolder, `${jobFolder}/${keptIn}`);
   if (kept.length === 0) return undefined;
   const failure = describeFailure(error, keptIn, assignment.from);
+  const failedUpTo = mayRunAgain({ mayHaveEffects }) ? assignment.from + 1 : commit.request.done.at(-1)?.to;
+  const outcome = toKeptOutcome(assignment, failedUpTo ?? assignment.to, failure);
   // After a crash of this node, the next attempt reports the recorded outcome.
-  const to = Math.max(...[...commit.request.done, ...commit.request.unfinished].map((range) => range.to));
-  const { unfinished } = toFailedOnlyOutcome({ from: assignment.from, to }, failure);
-  const request = { ...commit.request, done: [], failures: [failure], unfinished: [...unfinished] };
+  const request = { ...commit.request, done: [], failures: [...outcome.failures], unfinished: [...outcome.unfinished] };
   const results = encodeResults({ ...commit, request, keepsOutput: false }, []);
   // The fallback has closed the session of the part, and `begin` lets the service forget it.
   const session = new AttemptFileSession(job, () => undefined);
@@ -46,12 +48,17 @@ export async function keepFiles(
       kept.map(({ change, source }) => folder.addContent(change, source)),
       results,
     );
-    return new ItemsFailedError(failure.message, toFailedOnlyOutcome(assignment, failure));
+    return new ItemsFailedError(failure.message, outcome);
   } catch {
     return undefined;
   } finally {
     session.close();
   }
+}
+
+function toKeptOutcome({ from, to }: Range, begunUpTo: number, failure: ItemFailure): PartOutcome {
+  const run = { range: { from, to }, receivedUpTo: from, failures: [], intactUpTo: from, effectsFrom: from, begunUpTo };
+  return toRefusedOutcome(run, () => failure);
 }
 
 function describeFailure(

@@ -42,7 +42,7 @@ it('sends nothing that is private or excluded, and follows no link', async () =>
 
   expect(await runAfterQuestion(host, 'x')).toBe('');
   expect(listCopy(host)).toEqual(['a.txt', 'b.txt', 'key', 'note', 'out', 'run', 'to-own']);
-  expect(host.shell(`find ${host.worker.place.folder} -type f | wc -l`)).toBe('3\n');
+  expect(host.shell(`find ${host.worker.place.folder} -type f ! -name .das-network | wc -l`)).toBe('3\n');
 });
 
 it('sends no file with a well-known name of credentials, wherever it lies', async () => {

@@ -133,6 +133,7 @@ it.each([
 it('is never taken back after its start, and overwrites no edit of the person', async () => {
   const host = await createTransferHost('echo item >{}');
   const { part, complete } = await host.start(['a.txt']);
+  part.effects.begin({ runtime: { readPosition: () => ({}) } } as never);
   expect(part.mustStay).toBe(true);
   host.shell('echo person >a.txt');
   await expect(complete()).rejects.toThrow('has changed at the same time');

@@ -20,10 +20,12 @@ import { RemotePart } from '../remote-part.js';
 import { PartFallbackError } from '../attempt-file-session.js';
 import { InputFetch } from './input-fetch.js';
 import { keepFiles } from './keep-files.js';
+import { NetworkProof } from './network-proof.js';
 import { TransferFolder, getTempFolder, getTransferRoot } from './transfer-folder.js';
 
 /** A worker outlives the part that has started it. */
 const folders = new WeakMap<PooledWorker, TransferFolder>();
+const proofs = new WeakMap<PooledWorker, NetworkProof>();
 
 /** The messages of the C library, Python, Perl, Node.js, R, Ruby and Git. */
 const missingFile =
@@ -43,7 +45,7 @@ export class TransferPart extends RemotePart {
   #folder: TransferFolder | undefined;
   #items: PartItems | undefined;
   #clockOffsetMs = 0;
-  #hasStarted = false;
+  #proof: NetworkProof | undefined;
   #isDiskFull = false;
   /** A sign that this machine may have spoiled the files. Even without a local node, they then replace no named file. */
   #trouble: string | undefined;
@@ -62,9 +64,15 @@ export class TransferPart extends RemotePart {
     return this.context.assignment.remoteUse === 'final';
   }
 
-  /** Nothing watches what the items do outside their folder. */
-  protected override get mayHaveEffects(): boolean {
-    return this.#hasStarted;
+  /** An item does not wait for this node before it uses the network, so it could do that just after a take-back. */
+  override get mustStay(): boolean {
+    return super.mustStay || this.effects.hasBegun;
+  }
+
+  /** A worker without confinement gives no proof, because its items can change any file of this host. */
+  override get mayHaveEffects(): boolean {
+    if (this.effects.hasBegun && this.#proof?.holds !== true) this.effects.addEffect();
+    return super.mayHaveEffects;
   }
 
   /** Announces the part to the file service. @throws like {@link readSettings}. */
@@ -79,12 +87,15 @@ export class TransferPart extends RemotePart {
     this.process = worker.process;
     this.#folder = folders.get(worker) ?? new TransferFolder(getTransferRoot(worker.place.folder));
     folders.set(worker, this.#folder);
+    this.#proof = proofs.get(worker) ?? tryOr(() => new NetworkProof(worker), undefined);
+    if (this.#proof !== undefined) proofs.set(worker, this.#proof);
+    // Nothing shows which item has changed a file.
+    this.effects.addChange();
     await mkdir(getTempFolder(worker.place.folder), { recursive: true }).catch((error: Error) => this.#fail(error));
     this.#items = await readPartItems(spec, assignment.from, items);
     const filling = new InputFetch(job, this.session, this.#folder).fill(this.#items);
     await (this.meter?.measure(filling) ?? filling).catch((error: Error) => this.#fail(error));
     this.session.check();
-    this.#hasStarted = true;
   }
 
   /** A pipeline can succeed although one of its programs has failed. A wrong match only costs time. */
@@ -166,7 +177,13 @@ export class TransferPart extends RemotePart {
     const states = this.#states;
     if (!(error instanceof PartFallbackError) || states === undefined || this.#hasFailedItem) return undefined;
     if (!concernsUnnamedFile(error.fallback, states)) return undefined;
-    return keepFiles(this.context, { error, commit, folder: this.#folder!, states });
+    return keepFiles(this.context, {
+      error,
+      commit,
+      folder: this.#folder!,
+      states,
+      mayHaveEffects: this.mayHaveEffects,
+    });
   }
 
   #fail(error: Error): never {
