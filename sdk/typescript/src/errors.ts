@@ -48,7 +48,7 @@ function toErrorOptions({ code, message, traceback }: Failure): ErrorOptions {
   return { cause: Object.assign(createError(name), { name, message: text, stack: traceback ?? message }) };
 }
 
-/** A call of a pool has no outcome, because its worker has crashed or has exceeded a limit, also when the call was repeated. */
+/** A call of a pool has no outcome, because its worker has crashed or has exceeded a limit. */
 export class CallError extends RemoteError {
   override readonly name = 'CallError';
 

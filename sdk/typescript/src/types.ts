@@ -108,7 +108,7 @@ export interface PoolOptions
       | 'itemsPerSlot'
     > {
   /**
-   * Number of times that a call is repeated after it has thrown an error (default: 0). A call whose worker dies is always repeated once.
+   * Number of times that a call is repeated after an error, a crash or a timeout (default: 0).
    * It also applies to the items of `submit`, whose default is 2.
    */
   readonly retries?: number;

@@ -58,6 +58,10 @@ export function addJobCommands(program: Command, bound: Bind): void {
     .description('show why items of a job failed; --json prints every failed item with its input')
     .action(bound(async () => (await import('../commands/failures.js')).printFailures));
   program
+    .command('repeats <id>')
+    .description('list the items of a job that may have run more than once')
+    .action(bound(async () => (await import('../commands/repeats.js')).printRepeats));
+  program
     .command('cancel <id>')
     .description('cancel a job')
     .action(bound(async () => (await import('../commands/jobs.js')).cancel));

@@ -1,7 +1,9 @@
 import {
   type JobView,
+  type Repeated,
   type Submission,
   describePart,
+  describeRepeated,
   getOption,
   getOptionName,
   isJobEnded,
@@ -29,12 +31,13 @@ export function formatOutcome(job: JobView, isHere = false, remark = '', skipped
       : `; skipped ${formatCount(skippedFailures, 'failed item')}, which --resume-failed runs again`;
   const state = job.state === 'succeeded' && skippedFailures > 0 ? 'ended' : job.state;
   const took = job.wallMs === undefined ? '' : ` in ${formatDuration(job.wallMs)}`;
+  const remarks = `${skipped}${job.repeated ? `; ${formatRepeated(job.id, job.repeated)}` : ''}`;
   const shares = formatShares(job, isHere);
   const done =
     committed > 0 && listShares(job, isHere).length > 0 ? `; ${formatCount(committed, 'item')} succeeded${shares}` : '';
   if (job.state === 'failed')
     return [
-      `error: job ${job.id} failed${took}${done}${skipped}`,
+      `error: job ${job.id} failed${took}${done}${remarks}`,
       ...formatFailure(job, isHere),
       ...formatSandboxHint(job),
       ...formatSandboxWarning(job),
@@ -45,8 +48,11 @@ export function formatOutcome(job: JobView, isHere = false, remark = '', skipped
       ? `${formatNumber(committed)} of ${formatCount(total, 'item')}`
       : formatCount(committed, 'item');
   const items = hasItems(job) ? `: ${count}${lost}${remark}${shares}` : '';
-  return [`job ${job.id} ${state}${took}${items}${skipped}`, ...formatSandboxWarning(job)];
+  return [`job ${job.id} ${state}${took}${items}${remarks}`, ...formatSandboxWarning(job)];
 }
+
+const formatRepeated = (id: string, repeated: Repeated): string =>
+  `${describeRepeated(repeated)}; see das repeats ${id}`;
 
 /** Returns the most likely next steps after a failed job, at most two. */
 export function formatNextSteps(job: JobView, outputDir = 'DIR'): string[] {
@@ -146,7 +152,7 @@ export function formatJob(job: JobView & JobExtras, submission?: Submission, isH
     ['folder', job.folder],
     ['retry of', job.retryOf],
     ['kept', formatMixedResults(job)],
-    ['repeated', toRows(job.repeats)],
+    ['repeated', toRows([...(job.repeated ? [formatRepeated(job.id, job.repeated)] : []), ...(job.repeats ?? [])])],
     ['state', job.state],
     ['stopped', toRows(job.interrupted)],
     ['items', hasItems(job) ? formatItems(job) : undefined],

@@ -1,4 +1,4 @@
-import { type JobRow, type JobView, type Report, type Submission, hasTrait } from '@das/contracts';
+import { type JobRow, type JobView, type Report, type Submission, describeRepeated, hasTrait } from '@das/contracts';
 import { formatDuration, formatShellWords } from '@das/kernel';
 import { endSentence, formatAge } from '../format.js';
 import { describeCause } from './describe-node-statistics.js';
@@ -21,9 +21,10 @@ export function describeJob(
   );
   const ofSpeed = refusal ? [describeCause(refusal, job.id)] : (report?.notes ?? []).map(({ text }) => text);
   const notes = hasError ? [] : ofSpeed;
-  // No other part of the page shows the notes about the submission, so they are never left out.
+  // No other part of the page shows the repeats and the notes about the submission, so they are never left out.
   return [
     ...[...describeState(job, row, now), ...notes].slice(0, sentencesMax),
+    ...(job.repeated ? [endSentence(describeRepeated(job.repeated))] : []),
     ...(job.notes ?? []).map((note) => endSentence(`Note: ${note}`)),
   ];
 }

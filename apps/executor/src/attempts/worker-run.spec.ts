@@ -28,7 +28,14 @@ async function listCalls(facts: readonly Fact[]): Promise<string[]> {
   const signal = facts.includes('isStopped') ? AbortSignal.abort() : new AbortController().signal;
   const input = new PartInput(services, spec, assignment);
   const fake = { start: () => true, result: { exitCode: 0 }, end: record('await command') } as unknown as CommandRun;
-  const task = { spec, assignment, signal, input, command: facts.includes('isCommand') ? fake : undefined };
+  const task = {
+    spec,
+    assignment,
+    signal,
+    input,
+    mayHaveEffects: () => false,
+    command: facts.includes('isCommand') ? fake : undefined,
+  };
   const run = new WorkerRun(services, task);
   jest.spyOn(run.early, 'isRequested', 'get').mockReturnValue(facts.includes('finishesEarly'));
   jest.spyOn(run.early, 'end').mockImplementation(async () => record('end early')());

@@ -27,6 +27,7 @@ export function createPrintingWorker(): PooledWorker {
   const worker: Partial<PooledWorker> = {
     loaded: true,
     kill: quiet,
+    gone: Promise.resolve({ code: 0, signal: null }),
     readLimitHits: async () => ({ memory: false, processes: false }),
     set onPrint(heard: LogListener | undefined) {
       listener = heard;
@@ -36,7 +37,10 @@ export function createPrintingWorker(): PooledWorker {
       waitsForUs: false,
       readPosition: () => ({ item: 0, counter: 0 }),
       requestStop: quiet,
-      readBegunEnd: () => 1,
+      readBegunEnd() {
+        const { item = 0, startedUpTo = item + 1 } = this.readPosition();
+        return startedUpTo;
+      },
       haltPart: quiet,
       cutRun: quiet,
       inspect: async () => ({}),

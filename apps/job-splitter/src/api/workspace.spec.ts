@@ -96,17 +96,13 @@ describe('a workspace job', () => {
 
   const command = { ...map, command: { words: ['true'] }, code: undefined };
   it.each([
-    ['a command', command, true],
-    ['a command with --retries', { ...command, retries: 2 }, undefined],
-    ['a script', map, undefined],
-  ])('and its retry have the same retries: %s', async (_, body, retriesOnlyCrashes) => {
+    ['a command', command, 0],
+    ['a command with --retries', { ...command, retries: 1 }, 1],
+    ['a script', map, 2],
+  ])('and its retry have the same retries: %s', async (_, body, retries) => {
     const job = await endJob(body, key);
     const { id } = (await post(`/v1/jobs/${job}/retry`, {}, newKey)).body as JobView;
-    for (const { spec } of [api.store.job(job), api.store.job(id)])
-      expect({ retries: spec.options.retries, retriesOnlyCrashes: spec.retriesOnlyCrashes }).toEqual({
-        retries: 2,
-        retriesOnlyCrashes,
-      });
+    expect([job, id].map((one) => api.store.job(one).spec.options.retries)).toEqual([retries, retries]);
   });
 
   it('has no file to download', async () => {

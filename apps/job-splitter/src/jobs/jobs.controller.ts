@@ -6,6 +6,7 @@ import { type Call, Serves } from '../operations/serves.js';
 import { FailuresService } from './failures.service.js';
 import { readItemPage } from './item-texts.js';
 import { JobsService } from './jobs.service.js';
+import { readRepeatPage } from './repeat-lines.js';
 import { chooseOwner, permitPriority } from '../shared/caller.js';
 
 /** Existing jobs, with their parts, items and failures. */
@@ -55,6 +56,12 @@ export class JobsController {
     if (!items && group === undefined) return this.failures.readGroups(job);
     const { record } = await this.store.readJob(job);
     return new Pages((cursor) => this.failures.readPage(record, cursor, group));
+  }
+
+  @Serves(api.listRepeats)
+  async listRepeats({ job }: RequestOf<typeof api.listRepeats>) {
+    const { record } = await this.store.readJob(job);
+    return new Pages((cursor) => readRepeatPage(this.store, record, cursor));
   }
 
   @Serves(api.getItems)

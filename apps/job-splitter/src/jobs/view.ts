@@ -6,6 +6,7 @@ import {
   changeableFields,
   getOpenInput,
   isJobEnded,
+  toRepeated,
 } from '@das/contracts';
 import { toIsoString } from '@das/kernel';
 import { findTraceId } from '@das/platform';
@@ -44,6 +45,7 @@ export function toJobView(record: JobRecord, counts: JobCounts | undefined): Job
     ...(spec.input.kind === 'blocks' && spec.input.files === true && { inputFiles: true }),
     ...(open && { open }),
     items: { total: record.items, final: record.sealed, ...toShownCounts(counted, record.rejected) },
+    ...(record.repeated && { repeated: toRepeated(record.repeated) }),
     traceId: findTraceId(spec.traceparent),
     openParts: counts?.open ?? 0,
     ...(!isJobEnded(record.state) && { options: pickChangeable(spec.options) }),

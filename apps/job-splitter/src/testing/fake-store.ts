@@ -25,6 +25,7 @@ import {
   listJobRows,
   listJobs,
   listParts,
+  listRepeats,
   readBlob,
   readItems,
   readOutput,
@@ -121,6 +122,7 @@ export class FakeStore {
       this.onRead();
       return store.listParts({ ...body, limit: pageRows });
     });
+    await bus.handle(listRepeats, (body) => store.listRepeats(body));
     await bus.handle(changeJob, (body) => store.changeJob(body));
     await bus.handle(cancelJob, async (body) => {
       const reply = await store.cancelJob(body);

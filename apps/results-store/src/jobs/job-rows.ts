@@ -46,8 +46,8 @@ const factColumns = sql`no, id, state, generation, sealed, items, cut, retries, 
   open_input as "openInput", touched_at as "touchedAt", added_at as "addedAt", retry_delay_ms as "retryDelayMs"`;
 
 export type RecordRow = FactsRow &
-  Pick<JobEntity, 'spec' | 'failure' | 'command' | 'created_at' | 'name' | 'owner' | 'code' | 'rejected'>;
-export const recordColumns = sql`${factColumns}, spec, failure, command, created_at, name, owner, code, rejected`;
+  Pick<JobEntity, 'spec' | 'failure' | 'command' | 'created_at' | 'name' | 'owner' | 'code' | 'rejected' | 'repeated'>;
+export const recordColumns = sql`${factColumns}, spec, failure, command, created_at, name, owner, code, rejected, repeated`;
 
 /**
  * The locks on the row of a job.
@@ -138,6 +138,7 @@ function decodeJob(row: RecordRow): JobRecord {
     ...getOverdue(row, row.now),
     ...(row.kept > 0 && { kept: row.kept }),
     ...(row.rejected > 0 && { rejected: row.rejected }),
+    ...(row.repeated && { repeated: row.repeated }),
     ...(row.failure !== null && { failure: JSON.parse(row.failure) as Failure }),
     ...(toWeakSandboxes(row).length > 0 && { sandboxes: toWeakSandboxes(row) }),
     ...(row.command !== null && 'startedAt' in row.command && { command: row.command as CommandRun }),

@@ -1,4 +1,4 @@
-import type { JobState } from '@das/contracts';
+import type { JobState, RepeatCounts } from '@das/contracts';
 import type { JobId } from '@das/kernel';
 import { Column, Entity, PrimaryColumn } from 'typeorm';
 
@@ -46,6 +46,8 @@ export class JobEntity {
   @Column('bigint') added_at!: number;
   /** Number of committed items that the client counts as failed. */
   @Column('bigint') rejected!: number;
+  /** The sums of the job's rows in `repeats`. */
+  @Column('json', { nullable: true }) repeated!: RepeatCounts | null;
   /** The option `keep`. Retention sets it for a job that stays because of its log or its rejected results. */
   @Column('boolean') is_kept!: boolean;
   /** True if the items and results of a job with `keep: false` are deleted, or are being deleted. */

@@ -40,3 +40,8 @@ export const countRejected = sql`${insert}
   select owner, name, ${nowMs}, case when ${isSession} then 'thrownCalls' else 'failedItems' end, 
     least(rejected, items) - known, null
   from renewed where least(rejected, items) > known and not is_sample`;
+
+/** Counts the items among the rows of `repeats` in the table expression `added`. */
+export const countRepeats = sql`${insert}
+  select owner, name, ${nowMs}, cause || 'Repeats', sum(to_item - from_item), null
+  from added join jobs j on j.no = added.job_no where kind = ${map} and not is_sample group by j.no, cause`;

@@ -1,7 +1,7 @@
 // @tier ci
 import { createHash } from 'node:crypto';
 import { type JobCounter, createConsumerGroup, metricLimits, readEndedJobs, readJobMetrics } from '@das/contracts';
-import { Scenario, createJobSpec, createLines, encodeText } from '@das/store-core/testing/contract';
+import { Scenario, createJobSpec, createLines, encodeText, node1 } from '@das/store-core/testing/contract';
 import { type TestStore, storeDatabasePerTest, testStore } from '../testing/test-store.js';
 
 const postgres = storeDatabasePerTest();
@@ -57,6 +57,15 @@ it('counts each end and each failed item once, although requests are repeated, a
   await postgres.sql(`update jobs set finished_at = finished_at - ${hourMs}`);
   expect(await store.deleteOld(1_000)).toHaveLength(3);
   expect(await readTotals()).toEqual(totals);
+});
+
+it('counts each repeated item once', async () => {
+  const [job, part] = await s.start();
+  for (const attempt of [2, 2, 3]) {
+    const attempts = [{ job, generation: 1, part, attempt, node: node1, repeat: 'lost' as const }];
+    await store.savePlan({ leaderRef: s.leaderRef(), parts: [], cuts: [], attempts, ended: [] });
+  }
+  expect(await readTotals()).toEqual({ lostRepeats: 10 });
 });
 
 it('counts neither an item that is retried nor a sample', async () => {

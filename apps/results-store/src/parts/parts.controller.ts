@@ -6,6 +6,7 @@ import {
   findLiveAttempt,
   findLiveAttempts,
   listParts,
+  listRepeats,
   loadParts,
   readTimeline,
   savePlan,
@@ -55,6 +56,11 @@ export class PartsController {
   @HandlesRequest(listParts)
   listParts(request: RequestOf<typeof listParts>): Promise<ReplyOf<typeof listParts>> {
     return this.parts.listParts(request);
+  }
+
+  @HandlesRequest(listRepeats)
+  listRepeats(request: RequestOf<typeof listRepeats>): Promise<ReplyOf<typeof listRepeats>> {
+    return this.parts.listRepeats(request);
   }
 
   @HandlesRequest(findLiveAttempts)

@@ -6,6 +6,7 @@ import {
   type RequestOf,
   limits,
   type listParts,
+  type listRepeats,
   type loadParts,
   parsePartId,
 } from '@das/contracts';
@@ -28,6 +29,7 @@ import { readJobNodes } from '../jobs/job-node-rows.js';
 import { type CountsRow, type FactsRow, createEndedCountsJoin, findJob, toFailures } from '../jobs/job-rows.js';
 import { fromOpenPartRow, fromEndedPartRow, openPartColumns } from './part-rows.js';
 import { OpenPartEntity, PartEntity, type PartKeyEntity } from './part.entity.js';
+import { readRepeats } from './repeat-rows.js';
 
 /** Reads the parts of a job. */
 @Injectable()
@@ -65,6 +67,10 @@ export class PartsRepository {
     const views = all.slice(0, request.limit).map((part) => toPartView(part, end));
     const parts = takeFittingJson(views, limits.pageBytesMax);
     return { parts, more: parts.length < all.length, generation: job.generation };
+  }
+
+  async listRepeats(request: RequestOf<typeof listRepeats>): Promise<ReplyOf<typeof listRepeats>> {
+    return { repeats: await readRepeats(this.db.query, await findJob(this.db.query, request.job), request) };
   }
 }
 

@@ -20,6 +20,7 @@ import {
   toOpenPartJson,
   toPartKey,
 } from './part-rows.js';
+import { writeRepeats } from './repeat-rows.js';
 
 /** Stores the decisions of the leader: its parts and attempts, and the next state of a job. */
 @Injectable()
@@ -39,7 +40,8 @@ export class PlansRepository {
       });
       const writing = decided.flatMap(({ job, decision }) => (job ? [{ job, decision }] : []));
       writeActs(writeAtCommit, writing);
-      writeRepeats(writeAtCommit, writing);
+      for (const { job, decision } of writing)
+        if (decision.repeats.length > 0) await writeRepeats(query, writeAtCommit, job, decision.repeats);
       const fits = (request.fits ?? []).flatMap(({ job, ...fit }) => {
         const no = jobs.get(job)?.no;
         return no === undefined ? [] : [{ no, ...fit }];
@@ -102,24 +104,6 @@ async function lockNamedParts(
 
 const mapCode = encodePartKind('map');
 const formatKey = (key: PartKey): string => `${key.job_no} ${key.kind} ${key.from_item} ${key.to_item} ${key.tries}`;
-
-function writeRepeats(
-  writeAtCommit: WriteAtCommit,
-  writing: readonly { job: FactsRow; decision: SaveDecision }[],
-): void {
-  const rows = writing.flatMap(({ job, decision }) =>
-    decision.repeats.map(({ kind, from, to, cause }) => ({
-      job_no: job.no,
-      kind: encodePartKind(kind),
-      from_item: from,
-      to_item: to,
-      cause,
-    })),
-  );
-  if (rows.length === 0) return;
-  writeAtCommit(sql`insert into repeats (job_no, kind, from_item, to_item, cause) select job_no, kind, from_item, to_item, cause
-    from ${toTable(rows, 'job_no int, kind smallint, from_item bigint, to_item bigint, cause text')} on conflict do nothing`);
-}
 
 /** Writes all accepted changes to parts and jobs in one statement. */
 function writeActs(writeAtCommit: WriteAtCommit, writing: readonly { job: FactsRow; decision: SaveDecision }[]): void {

@@ -1,5 +1,5 @@
 import type { RepeatCause } from '@das/contracts';
-import { Entity, PrimaryColumn } from 'typeorm';
+import { Column, Entity, PrimaryColumn } from 'typeorm';
 
 /** Items that were started again after a run that may have had effects. */
 @Entity('repeats')
@@ -7,6 +7,6 @@ export class RepeatEntity {
   @PrimaryColumn('int') job_no!: number;
   @PrimaryColumn('smallint') kind!: number;
   @PrimaryColumn('bigint') from_item!: number;
-  @PrimaryColumn('bigint') to_item!: number;
-  @PrimaryColumn('text') cause!: RepeatCause;
+  @Column('bigint') to_item!: number;
+  @Column('text') cause!: RepeatCause;
 }

@@ -1,4 +1,11 @@
-import { type Alert, type JobCounter, type ReplyOf, alertCodes, type readJobMetrics } from '@das/contracts';
+import {
+  type Alert,
+  type JobCounter,
+  type ReplyOf,
+  alertCodes,
+  type readJobMetrics,
+  repeatCauseSchema,
+} from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import { type Attributes, type Metric, type Sample, metrics } from './metrics.js';
 
@@ -33,6 +40,9 @@ function listCounts({ owner, name, counters, running, waiting, longestWaitMs }: 
   return [
     ...endStates.map((state) => toSample(metrics.ended, { ...labels, state }, counters[state]?.total ?? 0)),
     toSample(metrics.failedItems, labels, counters.failedItems?.total ?? 0),
+    ...repeatCauseSchema.options.map((cause) =>
+      toSample(metrics.repeatedItems, { ...labels, cause }, counters[`${cause}Repeats`]?.total ?? 0),
+    ),
     toSample(metrics.runningJobs, labels, running),
     toSample(metrics.waitingJobs, labels, waiting),
     toSample(metrics.longestWait, labels, longestWaitMs / 1_000),

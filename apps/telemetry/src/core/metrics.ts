@@ -44,6 +44,7 @@ const ofCluster = {
   lastEnd: gauge('das.jobs.last_end.timestamp', 's', 'When the last job ended, by state.'),
   duration: histogram('das.jobs.duration', 's', 'Time from the submission to the end of jobs.'),
   failedItems: counter('das.jobs.items.failed', '{item}', 'Items that failed permanently.'),
+  repeatedItems: counter('das.jobs.items.repeated', '{item}', 'Items with effects that may have run twice, by cause.'),
   lastFailedItem: gauge('das.jobs.items.last_failure.timestamp', 's', 'When the last item failed permanently.'),
   runningJobs: gauge('das.jobs.running', '{job}', 'Jobs with an attempt on a node.'),
   waitingJobs: gauge('das.jobs.waiting', '{job}', 'Jobs that have work, but no attempt on a node.'),

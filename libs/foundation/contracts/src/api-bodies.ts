@@ -23,6 +23,7 @@ import { fileItemSchema } from './objects.js';
 import { limits } from './values/limits.js';
 import { hostsSchema } from './values/hosts.js';
 import { placementSchema } from './values/placement.js';
+import { repeatedSchema } from './values/repeats.js';
 import { resourceLimitsSchema } from './values/resources.js';
 import { memberStateSchema } from './membership.js';
 import { defineNodeOperation } from './operation.js';
@@ -191,6 +192,9 @@ export const jobViewSchema = z.object({
   inputFiles: z.boolean().optional().describe('whether each item is a file'),
   open: openInputSchema.optional().describe('set for an open job; it accepts items until `items.final` is true'),
   items: z.object({ total: z.number(), final: z.boolean(), committed: z.number(), failed: z.number() }),
+  repeated: repeatedSchema
+    .optional()
+    .describe('set if items that can have effects may have run more than once; GET /v1/jobs/{id}/repeats lists them'),
   input: z
     .string()
     .optional()

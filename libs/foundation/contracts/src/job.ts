@@ -6,7 +6,7 @@ import { remoteUseSchema, pinSchema } from './values/remote/stored-fit.js';
 import { count, digestSchema, jobIdSchema, nodeIdSchema, partIdSchema } from './values/ids.js';
 import { languageSchema } from './values/language.js';
 import { limits } from './values/limits.js';
-import { repeatCauseSchema } from './values/repeats.js';
+import { repeatCauseSchema, repeatCountsSchema } from './values/repeats.js';
 import { rangesSchema } from './values/ranges.js';
 import { weakSandboxesSchema } from './values/sandbox.js';
 import { workspaceSchema } from './access/workspace.js';
@@ -250,6 +250,7 @@ export const jobRecordSchema = z.object({
   cut: count('number of items, counted from 0, that already belong to parts'),
   kept: count('number of items whose results come from earlier jobs').optional(),
   rejected: count('number of committed items that the client counts as failed; only views use it').optional(),
+  repeated: repeatCountsSchema.optional(),
   failure: failureSchema.optional(),
   sandboxes: weakSandboxesSchema,
   command: commandRunSchema.optional().describe('for a command that runs once, after its start'),

@@ -46,6 +46,7 @@ export { takeItemsPage, takeOutputPage, type ItemBlock, type StoredOutputRow } f
 export { toCommandRun } from './core/command-run.js';
 export { compareKey, type KeyQuery } from './core/idempotency-key.js';
 export { toJobGroup } from './core/job-groups.js';
+export { addRepeats } from './core/repeats.js';
 export { decideSave, listOmitted, type SaveDecision } from './core/save-plan.js';
 export {
   createBundleNotFoundFault,

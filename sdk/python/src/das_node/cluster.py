@@ -170,7 +170,7 @@ class Cluster:
         )
 
     def submit(self, fn: Callable[..., T], /, *args: Any, **kwargs: Any) -> Future[T]:
-        """Schedules `fn(*args, **kwargs)`. The call may run more than once, for example if its node is lost.
+        """Schedules `fn(*args, **kwargs)`. The call runs again only if its node is lost, or with `retries`.
 
         The call gets the arguments, the global variables and the code as they are at `submit`.
         Ctrl-C during `result()` stops all submitted calls.

@@ -59,7 +59,7 @@ class Executor(futures.Executor):
         return self._pool.launcher.shares.read()
 
     def submit(self, fn: Callable[..., T], /, *args: Any, **kwargs: Any) -> futures.Future[T]:
-        """Schedules `fn(*args, **kwargs)`. The call may run more than once, for example if its node is lost."""
+        """Schedules `fn(*args, **kwargs)`. The call runs again only if its node is lost, or with `retries`."""
         return self._pool.submit(fn, args, kwargs)
 
     def map(

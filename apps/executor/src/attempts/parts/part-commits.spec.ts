@@ -6,7 +6,11 @@ import type { PartContext, RunDetails } from './part-context.js';
 import { PartSink } from './part-sink.js';
 
 /** Returns a part of four items. */
-function createPart(command: object | undefined, timeSlice?: object, { hasReusedWorker = false, retries = 0 } = {}) {
+function createPart(
+  command: object | undefined,
+  timeSlice?: object,
+  { hasReusedWorker = false, retries = 0, hasEffects = false } = {},
+) {
   const stopper = { abortedItems: new Set() };
   const bounds = combineLimits({}, testNodeLimits);
   const context = {
@@ -14,6 +18,7 @@ function createPart(command: object | undefined, timeSlice?: object, { hasReused
     assignment: { kind: 'map', part: 'map:0-4', from: 0, to: 4, attempt: 1, tries: 0, timeSlice },
     input: { findText: () => undefined },
     locks: {},
+    mayHaveEffects: () => hasEffects,
     workers: { sandbox: {} },
     run: { bounds, stopper, setup: emptySetup, log: { outputs: new Set() }, hasReusedWorker, noteFailure() {} },
     signal: new AbortController().signal,
@@ -33,7 +38,7 @@ it.each<[string, RunResult, Partial<RunDetails>, number[]]>([
   const part = createPart({});
   await part.sink.addFailure(0, { code: 'COMMAND_FAILED', message: 'exit code 1' });
 
-  const { request } = await toRunCommit(part, end, { busyMs: 1, item: 1, ...details } as RunDetails);
+  const { request } = await toRunCommit(part, end, { busyMs: 1, suspect: 1, begunUpTo: 2, ...details } as RunDetails);
 
   expect(request.failures.map(({ item }) => item)).toEqual(failed);
   expect(request.unfinished).toEqual([{ from: failed.length, to: 4 }]);
@@ -58,7 +63,7 @@ describe('the last try of an item in a worker that other jobs have used', () => 
     end: RunResult,
     details: Partial<RunDetails> = {},
   ) => {
-    const { request } = await toRunCommit(part, end, { busyMs: 1, item: 0, ...details } as RunDetails);
+    const { request } = await toRunCommit(part, end, { busyMs: 1, suspect: 0, begunUpTo: 1, ...details } as RunDetails);
     return request.failures.map(({ retry }) => retry);
   };
 
@@ -88,7 +93,10 @@ describe('the last try of an item in a worker that other jobs have used', () => 
     expect(await readRetries(createPart(undefined, undefined, reused), { kind: 'failed', failure })).toEqual([retry]);
   });
 
-  it.each([{ hasReusedWorker: false }, { ...reused, retries: 1 }])('needs no further try with %j', async (state) => {
-    expect(await readRetries(createPart(undefined, undefined, state), gone)).toEqual([undefined]);
-  });
+  it.each([{ hasReusedWorker: false }, { ...reused, retries: 1 }, { ...reused, hasEffects: true }])(
+    'gets no further try with %j',
+    async (state) => {
+      expect(await readRetries(createPart(undefined, undefined, state), gone)).toEqual([undefined]);
+    },
+  );
 });

@@ -14,7 +14,13 @@ function block({ usesLocks = false, remoteUse = undefined as Assignment['remoteU
   const calls: string[] = [];
   const control = { reply: (_children: object[]): void => undefined, sink: {} as WorkSink, isKilled: false };
   const createAttempt = (assignment: Assignment): unknown => ({
-    context: { assignment, locks: { isUsed: usesLocks }, spec: { options: {} }, workers: { node, sandbox: {} } },
+    context: {
+      assignment,
+      locks: { isUsed: usesLocks },
+      spec: { options: {} },
+      mayHaveEffects: () => true,
+      workers: { node, sandbox: {} },
+    },
     sink: {
       next: 0,
       failures: [],
@@ -32,7 +38,7 @@ function block({ usesLocks = false, remoteUse = undefined as Assignment['remoteU
   const clock = new FakeClock();
   let counter = 0;
   const run = (sink: WorkSink) => ((control.sink = sink), new Promise<RunResult>(() => undefined));
-  const runtime = { readPosition: () => ({ item: 0, counter: counter++ }) };
+  const runtime = { readPosition: () => ({ item: 0, counter: counter++ }), haltPart: () => undefined };
   const worker = { runtime, kill: () => (control.isKilled = true) } as unknown as PooledWorker;
   const first = createAttempt(createAssignment({ from: 0, to: 9, timeSlice, remoteUse })) as PartResults;
   void new PartRecall(first, clock, new AbortController().signal).watch(worker, () => undefined, run);

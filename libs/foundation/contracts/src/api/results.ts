@@ -103,6 +103,15 @@ export const listFailures = defineApiOperation('jobs.failures', {
   paged: true,
 });
 
+export const listRepeats = defineApiOperation('jobs.repeats', {
+  summary:
+    'List the items that may have run more than once, in order: one line {"item":…,"input":…,"cause":…} for each. A step has `step` instead of `item`.',
+  http: 'GET /v1/jobs/{id}/repeats',
+  scope: 'read',
+  request: ofJob,
+  paged: true,
+});
+
 export const listFiles = defineApiOperation('jobs.files', {
   summary: 'List the files that the script wrote, by item and path, if the job was submitted with `outputFiles`.',
   http: 'GET /v1/jobs/{id}/files',

@@ -10,6 +10,7 @@ import {
 } from '../job.js';
 import { nodeStatisticsSchema } from '../values/node-statistics.js';
 import { defineOperation } from '../operation.js';
+import { repeatCauseSchema } from '../values/repeats.js';
 import { waitingSchema } from '../values/waiting.js';
 import { generation, phasesSchema } from './attempt.js';
 
@@ -109,6 +110,17 @@ export const listParts = defineOperation(
     withDivided: z.boolean().optional().describe('also return the parts that a commit has divided, as `committed`'),
   }),
   z.object({ parts: z.array(listedPartSchema), more: z.boolean(), generation }),
+);
+
+const repeatSchema = z.object({ kind: partKindSchema, from: z.int(), to: z.int(), cause: repeatCauseSchema });
+/** Items or a step that an attempt has started again, after a run that may have had effects. */
+export type Repeat = z.infer<typeof repeatSchema>;
+
+/** Lists the repeats of one kind of part that end after `from`, in order. They do not overlap. */
+export const listRepeats = defineOperation(
+  'store.list-repeats',
+  z.object({ job: jobIdSchema, kind: partKindSchema, from: z.int().min(0), limit: z.int().min(1).max(1000) }),
+  z.object({ repeats: z.array(repeatSchema) }),
 );
 
 /**

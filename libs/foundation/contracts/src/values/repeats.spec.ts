@@ -1,4 +1,4 @@
-import { canHaveEffects, confinesWorkers, mayRunAgain } from './repeats.js';
+import { canHaveEffects, confinesWorkers, mayRunAgain, describeRepeated, toRepeated } from './repeats.js';
 
 it.each([
   [{ mayHaveEffects: true }, false],
@@ -21,3 +21,12 @@ it.each([
 ] as const)('the job %j can have effects on the node %j: %s', (spec, node, expected) => {
   expect(canHaveEffects(spec, confinesWorkers(node))).toBe(expected);
 });
+
+it.each([
+  [{ byCause: { retry: 1 } }, '1 item ran more than once (after a failure)'],
+  [
+    { byCause: { lost: 1_200, retry: 2 }, steps: 1 },
+    'up to 1,202 items and 1 step ran more than once (2 after a failure, 1,200 after the loss of a node or a result)',
+  ],
+  [{ byCause: {}, steps: 2 }, 'up to 2 steps ran more than once'],
+])('describes the repeats %j', (counts, sentence) => expect(describeRepeated(toRepeated(counts))).toBe(sentence));

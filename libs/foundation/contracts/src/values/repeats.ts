@@ -26,6 +26,44 @@ export const repeatCauseSchema = z
   );
 export type RepeatCause = z.infer<typeof repeatCauseSchema>;
 
+export const repeatCountsSchema = z.object({
+  byCause: z.partialRecord(repeatCauseSchema, z.int()).describe('number of items; each counts under its first cause'),
+  steps: z.int().optional().describe('number of steps, such as `gather`, that may have run more than once'),
+});
+export type RepeatCounts = z.infer<typeof repeatCountsSchema>;
+
+export const repeatedSchema = repeatCountsSchema.extend({
+  items: z.int().describe('number of items that may have run more than once'),
+  isUpperBound: z
+    .boolean()
+    .describe('some of them may have run only once, because nobody knows how far their part came'),
+});
+export type Repeated = z.infer<typeof repeatedSchema>;
+
+export function toRepeated(counts: RepeatCounts): Repeated {
+  const items = Object.values(counts.byCause).reduce((sum, amount) => sum + amount, 0);
+  return { items, ...counts, isUpperBound: items > (counts.byCause.retry ?? 0) || counts.steps !== undefined };
+}
+
+const causeTexts: Readonly<Record<RepeatCause, string>> = {
+  retry: 'after a failure',
+  lost: 'after the loss of a node or a result',
+  speculation: 'in a speculative attempt',
+};
+
+/** Returns a sentence such as `up to 3 items ran more than once (after the loss of a node or a result)`. */
+export function describeRepeated({ items, steps = 0, byCause, isUpperBound }: Repeated): string {
+  const counted = Object.entries({ item: items, step: steps }).flatMap(([noun, amount]) =>
+    amount === 0 ? [] : `${amount.toLocaleString('en-US')} ${noun}${amount === 1 ? '' : 's'}`,
+  );
+  const causes = repeatCauseSchema.options.filter((cause) => byCause[cause] !== undefined);
+  const why = causes.map((cause) =>
+    causes.length > 1 ? `${byCause[cause]?.toLocaleString('en-US')} ${causeTexts[cause]}` : causeTexts[cause],
+  );
+  const sentence = `${isUpperBound ? 'up to ' : ''}${counted.join(' and ')} ran more than once`;
+  return why.length === 0 ? sentence : `${sentence} (${why.join(', ')})`;
+}
+
 /** Returns whether the workers of a node reach nothing but what their job requests. */
 export const confinesWorkers = (node: {
   readonly sandbox?: SandboxMode | undefined;

@@ -15,14 +15,13 @@ import {
   countDoneItems,
   divideRest,
   findKeptAttempt,
-  retryOnlyCrash,
-  toCrashOutcome,
   toInDoubtOutcome,
   toPartOutcome,
   toRecallOutcome,
   toSharedCrashOutcome,
 } from './outcome.js';
 import { toAttemptKey } from './attempt.js';
+import { toCrashOutcome } from './interruption.js';
 import { step } from './executor.js';
 import { type ExecutorEvent, createExecutor } from './executor-state.js';
 
@@ -63,50 +62,24 @@ const story = fc
 describe('the outcome of a part', () => {
   it('covers each item exactly once, for all combinations of received, failed and crashed items', () => {
     fc.assert(
-      fc.property(story, fc.boolean(), ({ range, received, current, failures }, crash) => {
-        const outcome = crash
-          ? toCrashOutcome(range, received, current, reason, failures)
-          : divideRest(toPartOutcome(range, received, failures), range, received - range.from, { partMs: 7 });
-        const items = Array.from({ length: range.to - range.from }, (_, n) => range.from + n);
-        expect(fates(outcome).map(([item]) => item)).toEqual(items);
-        const all = [...outcome.done, ...outcome.unfinished];
-        expect(all.every(({ from, to }) => from < to)).toBe(true);
-        expect(outcome.failures.length).toBeLessThanOrEqual(limits.failuresPerCommitMax);
-      }),
+      fc.property(
+        story,
+        fc.boolean(),
+        fc.boolean(),
+        ({ range, received, current, failures }, crash, mayHaveEffects) => {
+          const run = { range, next: received, failures, begunUpTo: (current ?? 0) + 1, mayHaveEffects };
+          const outcome = crash
+            ? toCrashOutcome(run, { suspect: current ?? 'any', describe: () => reason })
+            : divideRest(toPartOutcome(range, received, failures), range, received - range.from, { partMs: 7 });
+          expect(countDoneItems(outcome)).toBe(received - range.from - failures.length);
+          const items = Array.from({ length: range.to - range.from }, (_, n) => range.from + n);
+          expect(fates(outcome).map(([item]) => item)).toEqual(items);
+          const all = [...outcome.done, ...outcome.unfinished];
+          expect(all.every(({ from, to }) => from < to)).toBe(true);
+          expect(outcome.failures.length).toBeLessThanOrEqual(limits.failuresPerCommitMax);
+        },
+      ),
     );
-  });
-
-  it('keeps the received items and reports one open item as the reason of a crash', () => {
-    fc.assert(
-      fc.property(story, ({ range, received, current, failures }) => {
-        const outcome = toCrashOutcome(range, received, current, reason, failures);
-        expect(countDoneItems(outcome)).toBe(received - range.from - failures.length);
-        const suspects = outcome.failures.length - failures.length;
-        const full = failures.length === limits.failuresPerCommitMax;
-        expect(suspects).toBe(received < range.to && !full ? 1 : 0);
-      }),
-    );
-  });
-
-  it('reports the current item of the worker, and no other', () => {
-    const outcome = toCrashOutcome({ from: 10, to: 20 }, 12, 15, reason, [createFailure(11)]);
-    expect(outcome).toEqual({
-      done: [{ from: 10, to: 11 }],
-      failures: [createFailure(11), { ...reason, item: 15 }],
-      unfinished: [
-        { from: 12, to: 15 },
-        { from: 16, to: 20 },
-      ],
-    });
-  });
-
-  it.each([undefined, 3, 12, 20])('reports the first open item if the position of the worker is %p', (current) => {
-    const { failures } = toCrashOutcome({ from: 10, to: 20 }, 13, current, reason);
-    expect(failures).toEqual([{ ...reason, item: 13 }]);
-  });
-
-  it('reports no item if all results had arrived', () => {
-    expect(toCrashOutcome({ from: 0, to: 2 }, 2, 2, reason)).toEqual(toPartOutcome({ from: 0, to: 2 }, 2));
   });
 });
 
@@ -170,17 +143,6 @@ describe('a part that runs several items at once', () => {
 
   it('divides its rest into parts that fill a slot', () =>
     expect(listStarts(divideRest(toPartOutcome(range, 3), range, 9_000, { partMs: 1_000 }, 3))).toEqual([3, 6, 9]));
-});
-
-describe('retryOnlyCrash', () => {
-  it.each([
-    ['COMMAND_FAILED', undefined, false],
-    ['ITEM_TIMEOUT', undefined, false],
-    ['ITEM_LIMIT', 'memory', 'memory'],
-    ['ITEM_CRASHED', undefined, undefined],
-  ] as const)('turns %s with the retry %s into the retry %s', (code, retry, expected) => {
-    expect(retryOnlyCrash({ code, message: 'm', item: 0, retry }).retry).toBe(expected);
-  });
 });
 
 const node = parseNodeId('n1');

@@ -285,6 +285,7 @@ describe('a plan of the leader', () => {
     expect(save('submitted', [createPart('map', 0, 10, 0)])).toMatchObject({ inserted: [], stale: true });
     const named = { ...createPart('map', 0, 10, 0), part: 'map:0-9' as PartId };
     expect(save('running', [named], { cuts: [{ job, generation: 1, cut: 10 }] })).toEqual({
+      repeats: [],
       inserted: [],
       updated: [],
       cut: 0,
@@ -302,7 +303,7 @@ describe('a plan of the leader', () => {
         request: { leaderRef, parts: [], cuts: [], attempts: [], ended: [] },
         now: 1,
       }),
-    ).toEqual({ inserted: [], updated: [], cut: 0, stale: false, refused: [] });
+    ).toEqual({ repeats: [], inserted: [], updated: [], cut: 0, stale: false, refused: [] });
   });
 
   it('can end an attempt that starts in the same plan', () => {

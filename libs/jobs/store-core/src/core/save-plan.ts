@@ -1,6 +1,6 @@
 import {
   type NewPart,
-  type RepeatCause,
+  type Repeat,
   type ReplyOf,
   type RequestOf,
   type savePlan,
@@ -23,13 +23,8 @@ export interface SaveInput {
   readonly now: number;
 }
 
-/** Items that an attempt starts again, after a run that may have had effects. */
-export interface StoredRepeat extends Pick<StoredPart, 'kind' | 'from' | 'to'> {
-  readonly cause: RepeatCause;
-}
-
 export interface SaveDecision {
-  readonly repeats: readonly StoredRepeat[];
+  readonly repeats: readonly Repeat[];
   readonly inserted: readonly StoredPart[];
   readonly updated: readonly StoredPart[];
   readonly cut: number;
@@ -66,7 +61,7 @@ export function decideSave(input: SaveInput): SaveDecision {
     if (part === 'stale' && !stale) refused.add(name);
     if (typeof part !== 'string') parts.set(part.part, part);
   };
-  const repeats: StoredRepeat[] = [];
+  const repeats: Repeat[] = [];
   for (const act of filterActs(request.attempts)) {
     const started = startAttempt(findPart(act.part), act, request.leaderRef.term, input.now);
     step(act.part, started);

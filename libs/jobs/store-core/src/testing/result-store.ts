@@ -42,6 +42,7 @@ export const storeOperations = {
   listJobRows: { operation: contracts.listJobRows },
   summarizeJobs: { operation: contracts.summarizeJobs },
   listParts: { operation: contracts.listParts },
+  listRepeats: { operation: contracts.listRepeats },
   readTimeline: { operation: contracts.readTimeline },
   changeJob: { operation: contracts.changeJob },
   cancelJob: { operation: contracts.cancelJob },

@@ -48,8 +48,6 @@ class Message:
     CALL = 'C'
     OBJECT_BYTES = 'U'
     ENDED = 'X'
-    # Only in records.
-    PIECE = 'P'
 
 
 class Closed(BaseException):

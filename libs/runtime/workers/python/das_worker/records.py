@@ -17,7 +17,9 @@ LINE_BYTES_MAX = 4 * 1024
 ITEM = struct.Struct('<Q')
 pack_result = struct.Struct('<QIBI').pack
 pack_piece = struct.Struct('<QIB').pack
-RESULTS, PIECE = ord(Message.RESULTS), ord(Message.PIECE)
+RESULTS = ord(Message.RESULTS)
+# The letter of a step of an item. No message has it.
+PIECE = ord('P')
 
 
 class Records:

@@ -1,5 +1,6 @@
 // @tier ci
 // @needs system-python
+import { execSync } from 'node:child_process';
 import { statSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { once } from 'node:events';
@@ -268,7 +269,7 @@ def map(item): return [shutil.disk_usage("/dev/shm").total, os.stat(os.environ["
       codeRoot,
       shared,
       clock,
-      bwrap: 'bwrap',
+      bwrap: execSync('command -v bwrap', { encoding: 'utf8' }).trim(),
       users,
       proc: false,
     });

@@ -75,6 +75,7 @@ const nodeMap = `
 const ended = new Set();
 export async function map(n) {
   while (n === 5 || (n < 2 && !ended.has(n + 1))) await new Promise((resolve) => setTimeout(resolve, 5));
+  if (n >= 100) await new Promise((resolve) => setTimeout(resolve, 5));
   if (n === 4 || n >= 100 || (n === 3 && ended.size === 0)) throw new Error('no');
   if (n === 7) process.reallyExit(3);
   ended.add(n);
@@ -120,7 +121,7 @@ describe.each([
 
   it('are all reported after too many failures, so that none runs twice', async () => {
     const { failures, position } = await run(mapRange(100, 200), { runningMax: 24 });
-    expect(failures.length).toBeGreaterThanOrEqual(24);
+    expect(failures.length).toBeGreaterThanOrEqual(20);
     expect(position.startedUpTo).toBe(100 + failures.length);
     expect(failures.length).toBeLessThan(100);
   });

@@ -16,11 +16,11 @@ export const repeats: Migration = {
       job_no integer not null,
       kind smallint not null,
       cause text not null check (cause in (${causes})),
-      primary key (job_no, kind, from_item, to_item, cause)
+      primary key (job_no, kind, from_item)
     )`,
     describeRelation(
       'table repeats',
-      'Items that were started again after a run that may have had effects. The ranges of a job can overlap.',
+      'Items that were started again after a run that may have had effects. The ranges of a job do not overlap.',
       {
         from_item: 'The index of the first item, from 0. For reduce, it is the bucket, and for other steps 0.',
         to_item: 'The index after the last item. For a step, it is from_item + 1.',
@@ -30,6 +30,8 @@ export const repeats: Migration = {
           'retry: the item had failed. lost: its node or its result was lost. speculation: it was slow. Only the first is certain for each item of the range.',
       },
     ),
+    'alter table jobs add column repeated json',
+    `comment on column jobs.repeated is 'The sums of the rows of this job in the table repeats, as JSON. Null without such rows.'`,
     // Up to 0.4.0, a command in a workspace stored two retries that only a crash could use.
     `update jobs set retries = 0 where finished_at is null and spec like '%,"retriesOnlyCrashes":true%'`,
   ],

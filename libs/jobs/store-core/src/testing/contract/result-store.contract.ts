@@ -1,5 +1,6 @@
 /// <reference types="jest" />
 import { accessRules } from './access.contract.js';
+import { repeatRules } from './repeats.contract.js';
 import { savePlanRules } from './save-plan.contract.js';
 import { objectRules } from './objects.contract.js';
 import { changeRules } from './changes.contract.js';
@@ -45,6 +46,7 @@ export function resultStoreContract(name: string, start: () => Promise<StoreHarn
       keyRules,
       splitRules,
       savePlanRules,
+      repeatRules,
       commitRules,
       lastCommitRules,
       resubmissionRules,

@@ -16,6 +16,8 @@ import {
   getOpenInput,
   jobTransitions,
   isJobEnded,
+  type Repeat,
+  type RepeatCounts,
 } from '@das/contracts';
 import { type Clock, type EpochMs, type JobId, type NodeId, type PartId, toEpochMs, move } from '@das/kernel';
 
@@ -46,6 +48,8 @@ export interface MemoryJob {
   kept: number;
   /** Number of committed items that the client counts as failed. */
   rejected?: number;
+  repeats?: readonly Repeat[];
+  repeated?: RepeatCounts;
   spec: JobSpec;
   state: JobState;
   generation: number;
@@ -173,6 +177,7 @@ export function toJobRecord(job: MemoryJob, { clock }: Pick<MemoryContext, 'cloc
   return {
     ...(job.kept > 0 && { kept: job.kept }),
     ...(job.rejected !== undefined && { rejected: job.rejected }),
+    ...(job.repeated && { repeated: job.repeated }),
     spec,
     state,
     generation,

@@ -144,3 +144,8 @@ function toListedCounts(job: MemoryJob): JobCounts {
   const { committed, failed, open } = toJobCounts(job);
   return { committed, failed, open };
 }
+
+export const listRepeats: MemoryOperation<'listRepeats'> = (context, { job, kind, from, limit }) => {
+  const later = requireJob(context, job).repeats?.filter((one) => one.kind === kind && one.to > from) ?? [];
+  return { repeats: later.sort((a, b) => a.from - b.from).slice(0, limit) };
+};

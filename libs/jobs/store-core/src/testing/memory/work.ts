@@ -6,6 +6,7 @@ import { checkRows, isRowInside } from '../../core/commit-check.js';
 import { completesJob, decideAdvance, hasEndedJob, isWholeResult, type PartTally } from '../../core/advance.js';
 import { decideCancel } from '../../core/cancel.js';
 import { addNodeWork } from '../../rules/job-nodes.js';
+import { addRepeats } from '../../core/repeats.js';
 import { decideSave, listOmitted } from '../../core/save-plan.js';
 import { checkKeptResults } from '../../core/input.js';
 import { createPart, toOpenPart, isPartOpen, mayCommit } from '../../core/parts.js';
@@ -37,6 +38,10 @@ export const savePlan: MemoryOperation<'savePlan'> = (context, request) => {
     const decision = decideSave({ id, job: job && toJobFacts(job), parts: job?.parts ?? new Map(), request, now });
     for (const part of [...decision.inserted, ...decision.updated]) job?.parts.set(part.part, part);
     if (job) job.cut = decision.cut;
+    if (job && decision.repeats.length > 0) {
+      const { added, counts } = addRepeats(decision.repeats, job.repeats ?? [], job.repeated);
+      Object.assign(job, { repeats: [...(job.repeats ?? []), ...added], repeated: counts });
+    }
     return { id, decision };
   });
   for (const { job, node, ...saved } of request.fits ?? []) {

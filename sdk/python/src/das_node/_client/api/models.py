@@ -50,6 +50,12 @@ class Failure(_Failure, total=False):
     annotations: list[Annotation]
 
 
+class Repeated(TypedDict):
+    items: int
+    byCause: dict[str, int]
+    isUpperBound: bool
+
+
 class _JobView(TypedDict):
     id: str
     name: str
@@ -57,6 +63,7 @@ class _JobView(TypedDict):
 
 
 class JobView(_JobView, total=False):
+    repeated: Repeated
     failure: Failure
     notes: list[str]
     annotations: list[Annotation]

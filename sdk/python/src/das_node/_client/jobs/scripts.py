@@ -49,9 +49,20 @@ class Job:
     @property
     def state(self) -> str:
         """The current state, such as `running`, `succeeded`, `failed` or `cancelled`."""
+        return self._read_view()['state']
+
+    @property
+    def repeated(self) -> dict[str, int]:
+        """The number of items with effects that may have run more than once, by cause: `retry`, `lost` or
+        `speculation`. The last two are upper bounds. `das repeats` lists the items.
+        """
+        view = self._read_view()
+        return dict(view['repeated']['byCause']) if 'repeated' in view else {}
+
+    def _read_view(self) -> JobView:
         if self._view['state'] not in ENDED:
             self._update(self._connection.call('GET', f'/v1/jobs/{self.id}'))
-        return self._view['state']
+        return self._view
 
     def wait(self, timeout: float | None = None) -> Job:
         """Waits until the job has ended, or raises `TimeoutError`. Ctrl-C cancels a job that `run` has returned."""

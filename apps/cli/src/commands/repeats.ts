@@ -1,0 +1,39 @@
+import { type RepeatCause, api, describeRepeated, isJobEnded, nameItem } from '@das/contracts';
+import { withJobHint } from '../client/cli-client.js';
+import { readWholeLines } from '../client/read-whole-lines.js';
+import type { Context } from '../context.js';
+import { toTerminalText } from '../core/format.js';
+
+/** `das repeats ID`: prints the items of a job that may have run more than once. */
+export async function printRepeats(context: Context, given: string): Promise<void> {
+  const client = await context.createClient();
+  const { id, state, repeated } = await client.call(api.getJob, { job: given });
+  const copyAll = async (format: (bytes: Uint8Array) => Uint8Array | string): Promise<void> => {
+    await client.learn();
+    for await (const bytes of readWholeLines(client, api.listRepeats, { job: id })) await context.io.out(format(bytes));
+  };
+  const printText = async (): Promise<void> => {
+    const none = `no item of job ${id} has repeated an effect${isJobEnded(state) ? '' : ' so far'}`;
+    context.print(undefined, repeated ? describeRepeated(repeated) : none);
+    if (repeated) await withJobHint(id, copyAll(formatLines));
+  };
+  await context.printEither({
+    text: printText,
+    json: () =>
+      withJobHint(
+        id,
+        copyAll((bytes) => bytes),
+      ),
+  });
+}
+
+const formatLines = (bytes: Uint8Array): string =>
+  Buffer.from(bytes).toString().split('\n').slice(0, -1).map(formatLine).join('');
+
+/** The input stays JSON text, so that its numbers keep all digits. */
+function formatLine(line: string): string {
+  const { item, step, cause } = JSON.parse(line) as { item?: number; step?: string; cause: RepeatCause };
+  const input = /^\{"item":\d+,"input":(.*),"cause":"\w+"\}$/s.exec(line)?.[1];
+  const name = `${item === undefined ? step : nameItem(item)} (${cause})`;
+  return `  ${toTerminalText(input === undefined ? name : `${name}: ${input}`)}\n`;
+}
