@@ -1,0 +1,4 @@
+// @tier release
+import { testEffects } from './property.js';
+
+testEffects({ calm: 120, losses: 16 }, 1);
