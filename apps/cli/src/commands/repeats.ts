@@ -14,7 +14,7 @@ export async function printRepeats(context: Context, given: string): Promise<voi
   };
   const printText = async (): Promise<void> => {
     const none = `no item of job ${id} has repeated an effect${isJobEnded(state) ? '' : ' so far'}`;
-    context.print(undefined, repeated ? describeRepeated(repeated) : none);
+    await context.print(undefined, repeated ? describeRepeated(repeated) : none);
     if (repeated) await withJobHint(id, copyAll(formatLines));
   };
   await context.printEither({

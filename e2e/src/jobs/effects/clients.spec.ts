@@ -40,17 +40,20 @@ describe.each([{}, { sandbox: true, network: true }])('a pool with %j', (mode) =
 
   it('does not repeat a call whose worker is killed', async () => {
     const effects = crashAt(3);
-    expect([await run(effects, 8), effects.total]).toEqual([failOnly(8, 3), 8]);
+    expect(await run(effects, 8)).toEqual(failOnly(8, 3));
+    expect(effects.total).toEqual(8);
   });
 
   it.each(['hang', 'spin'] as const)('does not repeat a call after its timeout: %s', async (end) => {
     const effects = counter.open(() => ({ end }));
-    expect([await run(effects, 1, { timeoutMs: 1_000 }), effects.listAbove(1)]).toEqual([[null], []]);
+    expect(await run(effects, 1, { timeoutMs: 1_000 })).toEqual([null]);
+    expect(effects.listAbove(1)).toEqual([]);
   });
 
   it('tells a retry that it is a repeat', async () => {
     const effects = counter.open((_, earlier) => ({ end: earlier === 0 ? 'crash' : 'return' }));
-    expect([await run(effects, 1, { retries: 1 }), effects.runs.get(0)]).toEqual([[0], [false, true]]);
+    expect(await run(effects, 1, { retries: 1 })).toEqual([0]);
+    expect(effects.runs.get(0)).toEqual([false, true]);
   });
 });
 
@@ -65,14 +68,13 @@ with das_node.Cluster() as cluster: print(json.dumps([one if isinstance(one, int
   it('runs each call once if one kills its worker', async () => {
     const effects = crashAt(3);
     const outcomes = '[f.exception() or f.result() for f in [cluster.submit(call, n) for n in range(8)]]';
-    expect([await run(effects, outcomes), effects.total]).toEqual([failOnly(8, 3), 8]);
+    expect(await run(effects, outcomes)).toEqual(failOnly(8, 3));
+    expect(effects.total).toEqual(8);
   });
 
   it('keeps the finished calls of a chunk whose worker is killed', async () => {
     const effects = crashAt(700);
-    expect([await run(effects, "cluster.map(call, range(1000), errors='return')"), effects.total]).toEqual([
-      failOnly(1000, 700),
-      1000,
-    ]);
+    expect(await run(effects, "cluster.map(call, range(1000), errors='return')")).toEqual(failOnly(1000, 700));
+    expect(effects.total).toEqual(1000);
   });
 });

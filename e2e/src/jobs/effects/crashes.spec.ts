@@ -24,21 +24,26 @@ describe('an item whose worker crashes', () => {
   it.each(names)('fails alone and runs once: %s', async (program) => {
     const effects = counter.open((item) => ({ end: item === 40 ? 'crash' : 'return' }));
     const view = await running.runJob(toEffectJob(program, effects, 60, { itemsPerPart: 30 }));
-    expect([await listFailed(running.node(1), view), effects.total, view.repeated]).toEqual([[40], 60, undefined]);
+    expect(await listFailed(running.node(1), view)).toEqual([40]);
+    expect(effects.total).toEqual(60);
+    expect(view.repeated).toBeUndefined();
   });
 
   it.each(scripts)('fails the items that have begun beside it, and none runs twice: %s', async (program) => {
     const effects = counter.open((item) => ({ end: item === 12 ? 'crash' : 'return', ms: 50 }));
     const view = await running.runJob(toEffectJob(program, effects, 30, { itemsPerSlot: 6 }));
     const failed = await listFailed(running.node(1), view);
-    expect([failed.includes(12), failed.length <= 6, effects.listAbove(1)]).toEqual([true, true, []]);
+    expect(failed.includes(12)).toEqual(true);
+    expect(failed.length <= 6).toEqual(true);
+    expect(effects.listAbove(1)).toEqual([]);
   });
 
   it('cannot use up the retries of its neighbours', async () => {
     const effects = counter.open((item) => ({ end: item === 3 ? 'crash' : 'return', ms: item === 3 ? 0 : 300 }));
     const options = { itemsPerSlot: 6, itemsPerPart: 6, retries: 1, retryDelayMs: 0 };
     const view = await running.runJob(toEffectJob('javascript', effects, 6, options));
-    expect([await listFailed(running.node(1), view), effects.listAbove(2)]).toEqual([[3], []]);
+    expect(await listFailed(running.node(1), view)).toEqual([3]);
+    expect(effects.listAbove(2)).toEqual([]);
   });
 
   it('does not lose the files of the finished items of its part', async () => {
@@ -47,7 +52,8 @@ describe('an item whose worker crashes', () => {
     const code = script(`import das\n${pythonEffect}\n${map}\n`);
     const view = await running.runJob(toEffectJob('python', effects, 6, { code, outputFiles: true, itemsPerPart: 6 }));
     const { files } = await running.node(1).call(api.listFiles, { job: view.id });
-    expect([files.map(({ path }) => path), effects.total]).toEqual([[0, 1, 2, 3, 5].map((n) => `${n}.txt`), 6]);
+    expect(files.map(({ path }) => path)).toEqual([0, 1, 2, 3, 5].map((n) => `${n}.txt`));
+    expect(effects.total).toEqual(6);
   });
 });
 
@@ -59,7 +65,8 @@ describe('items that overlap in a worker', () => {
     const text = code.text.replace('return item * 2;', `${compute} return item * 2;`);
     const job = toEffectJob('javascript', effects, 30, { code: { ...code, text }, itemsPerSlot: 10, rate: '20/s' });
     const view = await running.runJob(job);
-    expect([await listFailed(running.node(1), view), effects.total]).toEqual([[], 30]);
+    expect(await listFailed(running.node(1), view)).toEqual([]);
+    expect(effects.total).toEqual(30);
   });
 });
 
@@ -70,7 +77,8 @@ describe('`das run`', () => {
 
   it('does not repeat a command after a crash', async () => {
     const effects = counter.open((item) => ({ end: item === 6 ? 'crash' : 'return' }));
-    expect([(await start(effects.url)).stdout, effects.total]).toEqual(['10\n14\n', 3]);
+    expect((await start(effects.url)).stdout).toEqual('10\n14\n');
+    expect(effects.total).toEqual(3);
   });
 
   it('reports the items that have run twice', async () => {
@@ -81,6 +89,7 @@ describe('`das run`', () => {
     expect(ended.stderr.trimEnd().split('\n').at(-1)).toContain(`${sentence}; see das repeats ${id}`);
     expect((await runDas(running, folder, 'job', id)).stdout).toContain(`repeated    ${sentence}`);
     expect((await runDas(running, folder, 'repeats', id)).stdout).toBe(`${sentence}\n  item 2 (retry): "6"\n`);
-    expect([await listReported(running.node(2), id), effects.runs.get(6)]).toEqual([[1], [false, true]]);
+    expect(await listReported(running.node(2), id)).toEqual([1]);
+    expect(effects.runs.get(6)).toEqual([false, true]);
   });
 });

@@ -86,7 +86,10 @@ export async function checkScenario(running: TestCluster, counter: Counter, scen
     if (view.state === 'cancelled') return;
     const failed = await listFailed(rest, view);
     const mayFail = options.timeoutMs !== undefined || scenario.troubles.some(({ order }) => order.end !== undefined);
-    if (!mayFail) expect([failed, effects.runs.size]).toEqual([[], items]);
+    if (!mayFail) {
+      expect(failed).toEqual([]);
+      expect(effects.runs.size).toEqual(items);
+    }
   } finally {
     await caused;
     if (event === 'drain') await rest.call(api.resumeNode, { node: 'node-2' });

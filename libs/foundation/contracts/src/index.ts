@@ -31,6 +31,7 @@ export * from './values/output/frames.js';
 export * from './values/output/item-output.js';
 export * from './values/output/lines.js';
 export * from './values/rate.js';
+export * from './values/repeat-counts.js';
 export * from './values/repeats.js';
 export * from './values/waiting.js';
 export * from './values/option-text.js';

@@ -1,4 +1,5 @@
-import { canHaveEffects, confinesWorkers, mayRunAgain, describeRepeated, toRepeated } from './repeats.js';
+import { canHaveEffects, confinesWorkers, mayRunAgain } from './repeats.js';
+import { describeRepeated, toRepeated } from './repeat-counts.js';
 
 it.each([
   [{ mayHaveEffects: true }, false],

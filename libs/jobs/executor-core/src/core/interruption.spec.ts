@@ -47,7 +47,8 @@ describe('a crash after effects', () => {
   it('marks the begun items that do not fit into the commit', () => {
     const { failed, unfinished } = crash('any', { range: range(0, 900), next: 0, begunUpTo: 500 });
     const { failuresPerCommitMax: most } = limits;
-    expect([failed.length, unfinished]).toEqual([most, [{ ...range(most, 500), begun: 'failed' }, range(500, 900)]]);
+    expect(failed.length).toEqual(most);
+    expect(unfinished).toEqual([{ ...range(most, 500), begun: 'failed' }, range(500, 900)]);
   });
 });
 
@@ -60,14 +61,16 @@ describe('a crash without effects', () => {
     [undefined, 5, [], [2]],
   ])('of the item %j, with items up to %i, fails %j and leaves parts from %j', (suspect, begunUpTo, failed, starts) => {
     const outcome = crash(suspect, { mayHaveEffects: false, begunUpTo });
-    expect([outcome.failed, outcome.unfinished.map(({ from }) => from)]).toEqual([failed, starts]);
+    expect(outcome.failed).toEqual(failed);
+    expect(outcome.unfinished.map(({ from }) => from)).toEqual(starts);
   });
 });
 
 it('marks the begun items of a stopped run only if they may have had effects', () => {
   expect(toStoppedOutcome(createRun()).unfinished).toEqual([{ ...range(2, 5), begun: 'lost' }, range(5, 8)]);
   expect(toStoppedOutcome(createRun({ mayHaveEffects: false })).unfinished).toEqual([range(2, 8)]);
-  expect([isInterrupted(createRun()), isInterrupted(createRun({ begunUpTo: 2 }))]).toEqual([true, false]);
+  expect(isInterrupted(createRun())).toEqual(true);
+  expect(isInterrupted(createRun({ begunUpTo: 2 }))).toEqual(false);
 });
 
 describe('a part with items that have failed together', () => {
@@ -76,7 +79,8 @@ describe('a part with items that have failed together', () => {
 
   it('is divided, so that each retry runs alone', () => {
     expect(check(2, 1, 1)?.unfinished).toEqual([range(0, 1), range(1, 2)]);
-    expect([check(1, 1, 1), check(2, 0, 0)]).toEqual([undefined, undefined]);
+    expect(check(1, 1, 1)).toBeUndefined();
+    expect(check(2, 0, 0)).toBeUndefined();
   });
 
   it('fails without a run if no retry is left', () => {

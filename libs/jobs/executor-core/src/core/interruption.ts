@@ -27,7 +27,7 @@ export interface Interruption {
   /** The item that has caused it. `any`: one of the unfinished items. Undefined: none of them. */
   readonly suspect: number | 'any' | undefined;
   /** Returns the failure of an item. */
-  describe(item: number, isSuspect: boolean): Failure;
+  readonly describe: (item: number, isSuspect: boolean) => Failure;
 }
 
 /** The code of an item that has no outcome, and is reported only so that the later items can follow. */

@@ -9,7 +9,9 @@ it('the position of a worker can still be read after the state file is closed', 
   const state = await openStateFile({ folder } as LaunchContext);
   const [name = ''] = await readdir(folder);
   // Item 3, after 7 steps of progress.
-  await writeFile(join(folder, name), Buffer.from(BigUint64Array.of(3n, 0n, 0n, 2n ** 64n - 1n, 7n).buffer), { flag: 'r+' });
+  await writeFile(join(folder, name), Buffer.from(BigUint64Array.of(3n, 0n, 0n, 2n ** 64n - 1n, 7n).buffer), {
+    flag: 'r+',
+  });
   await state.close();
   expect(state.readPosition()).toEqual({ item: 3, counter: 7 });
 });

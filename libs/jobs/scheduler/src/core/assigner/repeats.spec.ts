@@ -26,7 +26,10 @@ describe.each([
 ])('a job with network: %j has the repeats %j', (network, repeats) => {
   it('after a restart of its node', () => {
     const { s, sendHeartbeat, listRepeats } = start(network);
-    for (let beat = 0; beat < 4 && listRepeats().length === 0; beat += 1) (s.wait(1_000), sendHeartbeat('e2'));
+    for (let beat = 0; beat < 4 && listRepeats().length === 0; beat += 1) {
+      s.wait(1_000);
+      sendHeartbeat('e2');
+    }
     expect(listRepeats()).toEqual(repeats);
   });
 
@@ -41,5 +44,6 @@ it.each([
   s.finish(attempt, { outcome: 'abandoned', mayHaveEffects } as never);
   s.wait(2_000);
   sendHeartbeat();
-  expect([s.plans.flatMap(({ attempts }) => attempts).length, listRepeats()]).toEqual([2, repeats]);
+  expect(s.plans.flatMap(({ attempts }) => attempts).length).toEqual(2);
+  expect(listRepeats()).toEqual(repeats);
 });

@@ -32,11 +32,9 @@ export function repeatRules(given: NewScenario): void {
       await s.commit(job, second!, { done: [[4, 9]], failed: [9] }, 3);
       await start(job, formatPartId('map', 9, 10, 1), 1, 'retry');
       expect((await s.store.getJob({ job })).job?.repeated).toEqual({ byCause: { retry: 1, lost: 6 } });
-      expect([await list(job), await list(job, 5), await list(job, 10)]).toEqual([
-        ['3-4 retry', '4-10 lost'],
-        ['4-10 lost'],
-        [],
-      ]);
+      expect(await list(job)).toEqual(['3-4 retry', '4-10 lost']);
+      expect(await list(job, 5)).toEqual(['4-10 lost']);
+      expect(await list(job, 10)).toEqual([]);
     });
 
     it('stay with the open parts whose items may have had effects', async () => {
