@@ -20,8 +20,9 @@ LABEL org.opencontainers.image.title="DAS Node" \
 # A backup needs pg_dump in the major version of the server. Debian has only 15, so the script adds the repository of Postgres.
 ARG POSTGRES_CLIENTS="postgresql-client-17 postgresql-client-18"
 # pip installs the requirements.txt of a job. The example das-quality imports websocket-client.
+# Jobs have the locale and the time zone of their client.
 RUN apt-get update \
-  && apt-get install -y --no-install-recommends bubblewrap ca-certificates postgresql-common python3 python3-pip python3-websocket util-linux \
+  && apt-get install -y --no-install-recommends bubblewrap ca-certificates locales-all postgresql-common python3 python3-pip python3-websocket tzdata util-linux \
   && /usr/share/postgresql-common/pgdg/apt.postgresql.org.sh -y \
   && apt-get install -y --no-install-recommends $POSTGRES_CLIENTS \
   && rm -rf /var/lib/apt/lists/*

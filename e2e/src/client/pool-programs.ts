@@ -95,11 +95,11 @@ print({
 });`;
 
 const sandbox = `${head}
-const bare = das.pool(module, { sandbox: true });
+const bare = das.pool(module, { sandbox: true, env: { MARK: undefined } });
 const granted = das.pool(module, { sandbox: true, env: ['MARK'], include: ['.env'] });
 const results = [await settle(das.pool(module).run('echo', 1)), await bare.run('greet', 'a'), await settle(bare.run('read', '.env'))];
 results.push(await granted.run('greet', 'b'), await granted.run('read', '.env'));
-await bare.run('save', 'lost.txt', 'text');
+results.push(await settle(bare.run('save', 'lost.txt', 'text')), await settle(das.pool(module, { sandbox: true }).run('greet', 'c')));
 await bare.close();
 print({ results, warnings });`;
 
@@ -107,7 +107,7 @@ const secrets = `${head}
 Object.assign(process.env, { PASSWORD: 'redis://:pw@cache', WIDTH: '5' });
 const readBoth = () => [process.env.PASSWORD ?? null, process.env.WIDTH ?? null, process.env.MARK ?? null];
 const results = [];
-for (const options of [{}, { env: ['WIDTH'] }, { include: ['.env'] }]) results.push(await das.pool(readBoth, { name: 'secrets', ...options }).run());
+for (const options of [{}, { env: { WIDTH: '5', PASSWORD: undefined, MARK: undefined } }, { include: ['.env'] }]) results.push(await das.pool(readBoth, { name: 'secrets', ...options }).run());
 print(results);`;
 
 /** Compares the error of a call with the error of the local function, in both kinds of workers. */

@@ -91,11 +91,10 @@ describe('the installed TypeScript client', () => {
         { name: 'Error', message: expect.stringMatching(/ENOENT.*sandbox.*include/s) },
         'B! set',
         poolProject['.env'],
+        { name: 'Error', message: expect.stringMatching(/EROFS.*the option write/s) },
+        { name: 'Fail', message: expect.stringContaining("env: ['MARK']") },
       ],
-      warnings: expect.arrayContaining([
-        expect.stringContaining("include: ['.env']"),
-        expect.stringMatching(/"lost.txt" is not returned.*sandbox: false/),
-      ]),
+      warnings: [],
     });
   });
 

@@ -8,11 +8,7 @@ import { writeFiles } from '../support/harness.js';
 import { Project } from './project.js';
 
 const steps = listSteps(
-  [
-    readPage('docs/guides/integrate/nestjs.md'),
-    readPage('docs/guides/integrate/nestjs-jobs.md'),
-    readPage('docs/guides/integrate/nestjs-production.md', 'Connect to a cluster'),
-  ].join('\n'),
+  [readPage('docs/guides/integrate/nestjs.md'), readPage('docs/guides/integrate/nestjs-jobs.md')].join('\n'),
 );
 const files = Object.fromEntries(steps.flatMap((step) => Object.entries(step.files)));
 const provider = 'src/products/products.service.ts';
@@ -58,7 +54,7 @@ export class Shop extends Project {
     await writeFiles(this.folder, {
       ...files,
       ...patchFile(provider, 'return product;', record),
-      ...patchFile(rootModule, '{ autoStart: false }', options),
+      ...patchFile(rootModule, 'forRoot()', `forRoot(${options})`),
     });
     await this.run(['node_modules/.bin/nest', 'build'], { PATH: `${dirname(this.node)}:${process.env['PATH']}` });
   }

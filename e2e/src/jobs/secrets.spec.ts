@@ -32,6 +32,8 @@ def map(item):
 beforeAll(() =>
   writeFiles(folder, {
     'job.py': careless,
+    'format.mjs': 'export const map = () => [new Date(0).getHours(), (1.5).toLocaleString()];\n',
+    'select.py': 'import locale\ndef map(item):\n    return locale.setlocale(locale.LC_ALL, "")\n',
     'slow.py':
       'import os, subprocess\ndef map(item):\n    subprocess.run(["sh", "-c", "sleep 999; true", os.environ["API_KEY"]])\n',
     'import.py': 'import os\nraise ValueError(os.environ["API_KEY"])\ndef map(item): pass\n',
@@ -194,4 +196,31 @@ describe('the value of a variable', () => {
     expect(files.length).toBeGreaterThan(0);
     expect(listFilesWithSecret('/', files.toString().split('\n'))).toEqual([]);
   });
+});
+
+describe('the time zone, the locale and NODE_ENV', () => {
+  // No machine has this locale installed, but Node.js knows its language.
+  const own = { TZ: 'America/Chicago', LANG: 'sv_AQ.UTF-8', LC_ALL: undefined, NODE_ENV: 'production' };
+  const runOwn = (line: string) => runDasLine(running, folder, line, own);
+
+  it('reach a sandbox, and are not masked', async () => {
+    expect(JSON.parse((await runOwn('das run format.mjs --range 0:1')).stdout)).toEqual([18, '1,5']);
+    const { stdout, stderr } = await runOwn(`das run --env NODE_ENV 'echo $NODE_ENV >&2; echo $TZ' ::: a`);
+    expect({ stdout, stderr }).toEqual({
+      stdout: 'America/Chicago a\n',
+      stderr: expect.stringContaining('production'),
+    });
+    expect(stderr).not.toContain('--env');
+  });
+
+  it.each(['--set retries=0 select.py --range 0:1', "'echo {} | sort' ::: a"])(
+    'fail `das run %s` on a node without the locale, until the hint is followed',
+    async (words) => {
+      expect(await runOwn(`das run ${words}`)).toMatchObject({
+        code: 1,
+        stderr: expect.stringMatching(/lacks.*locale.*LC_ALL/s),
+      });
+      expect(await runOwn(`das run --env LC_ALL=C.UTF-8 ${words}`)).toMatchObject({ code: 0 });
+    },
+  );
 });

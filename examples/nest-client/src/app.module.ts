@@ -21,9 +21,8 @@ const natsAccess = NATS_CREDS === undefined ? { url, token } : { url, credential
       file: new URL('./primes-worker.module.js', import.meta.url),
       module: PrimesWorkerModule,
       providers: [Primes],
-      // A job needs the sandbox, because the cluster then stores its code. This provider needs no environment variable.
+      // A job needs the sandbox, because the cluster then stores its code.
       sandbox: true,
-      env: [],
     }),
     ThumbnailsModule,
     ClientsModule.register([{ name: NATS, ...createNatsOptions(natsAccess) }]),

@@ -1,5 +1,6 @@
 """The options of a job as keywords."""
 
+import os
 import threading
 import time
 from functools import partial
@@ -7,7 +8,7 @@ from functools import partial
 import pytest
 from helpers import SHORT_LIMIT, TIMEOUT
 
-from das_node import CallTimeout, Executor, Refused, worker
+from das_node import CallTimeout, Cluster, Executor, Refused, worker
 
 
 def test_calls_of_one_worker_overlap_with_large_values_and_one_initializer(cluster):
@@ -23,6 +24,14 @@ def test_calls_of_one_worker_overlap_with_large_values_and_one_initializer(clust
     data, counts = bytes(100_000), range(20, 24)
     with Executor(1, cluster=cluster, initializer=prepare, items_per_slot=4) as executor:
         assert list(executor.map(partial(meet, data), counts, timeout=TIMEOUT)) == [data * count for count in counts]
+
+
+def test_a_sandbox_has_the_time_zone_and_the_locale_of_its_caller(monkeypatch):
+    monkeypatch.setenv('TZ', 'America/Chicago')
+    monkeypatch.setenv('LC_PAPER', 'sv_SE.UTF-8')
+    with Cluster(sandbox=True) as cluster:
+        read = cluster.submit(lambda: (time.localtime(0).tm_hour, os.environ['LC_PAPER']))
+        assert read.result(TIMEOUT) == (18, 'sv_SE.UTF-8')
 
 
 def test_the_cluster_retries_an_exception_unless_it_is_final(cluster):

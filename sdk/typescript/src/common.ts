@@ -7,6 +7,7 @@ export { CallError, ItemError, JobError, QueueFullError, WorkspaceError } from '
 export { Fail } from './fail.js';
 export { Job } from './job.js';
 export { type ClassOptions, registerClass } from './pool/classes.js';
+export { type ContextHook, registerContext } from './pool/contexts.js';
 export { FunctionPool, Pool } from './pool/pool.js';
 export type * from './types.js';
 export { isRepeat } from './is-repeat.js';

@@ -22,7 +22,7 @@ const sandboxHints: ReadonlyArray<readonly [RegExp, string]> = [
   ],
   [
     /\b(EROFS|EACCES)\b/,
-    'which cannot change the files of this program. Return the content, or use the option sandbox: false',
+    "whose code and files are read-only. Write to an absolute path in a folder of the nodes that the option write: ['/PATH'] names, or return the content. For a temporary file, use os.tmpdir()",
   ],
 ];
 

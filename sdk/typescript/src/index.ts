@@ -7,7 +7,7 @@ export * from './common.js';
 
 /**
  * Connects to a cluster. In Node.js, it asks the command `das` for the address, the token and the CA that are not given. That command starts
- * the cluster of this machine if necessary, unless `autoStart` is false, and connects it to the `hosts`.
+ * the cluster of this machine if necessary, unless `autoStart` is false or `NODE_ENV` is `production`, and connects it to the `hosts`.
  * @throws NoClusterError if no node responds; ProblemError if the token is wrong.
  */
 export async function connect(options: ConnectOptions = {}): Promise<Das> {

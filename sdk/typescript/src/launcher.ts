@@ -1,6 +1,7 @@
 /* The argument and the result of `Connection.launch`. Each call of `Das` that creates a job goes through it. */
-import type { JobOptions } from '@das/contracts';
+import { type JobOptions, describeSurroundings, toSurroundingVariables } from '@das/contracts';
 import type { CodeFacts } from './hints.js';
+import type { WorkerGaps } from './pool/guards/guard-worker.js';
 import { getTag } from './pool/records.js';
 import type { Secrets } from './pool/secrets.js';
 import { createSubmission } from './submission.js';
@@ -13,7 +14,7 @@ export interface GeneratedScript {
   /** The source of the user's function, if the script contains one. A sandbox gets what it imports. */
   readonly source?: string;
   /** `path` leads from the folder of the script to the module. */
-  createText(path: string): string;
+  createText(path: string, gaps: WorkerGaps): string;
 }
 
 export interface Launch {
@@ -114,5 +115,6 @@ export function toSandboxSubmission({ code, options: { sandbox, include, ...opti
     throw new TypeError('only Node.js can send a module; pass a function or a text');
   if (sandbox === false || include !== undefined || Array.isArray(options.env))
     throw new TypeError('`sandbox: false`, `include` and a list of names in `env` need Node.js');
-  return createSubmission(options, code, lines);
+  const own = describeSurroundings(toSurroundingVariables(new Intl.DateTimeFormat().resolvedOptions()));
+  return createSubmission({ ...own, ...options }, code, lines);
 }

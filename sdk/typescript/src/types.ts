@@ -57,7 +57,7 @@ export interface ConnectOptions {
   readonly url?: string | readonly string[] | undefined;
   /** The token of the cluster. Default in Node.js: `DAS_TOKEN`, the file `DAS_TOKEN_FILE`, or the token of the local cluster or the login. */
   readonly token?: string | undefined;
-  /** With false, the client never starts the cluster of this machine, and fails if it finds no running one (default: true). */
+  /** With false, the client never starts the cluster of this machine, and fails if it finds no running one. Default: false with `NODE_ENV=production`, and otherwise true. */
   readonly autoStart?: boolean | undefined;
   /** Whether the client also uses the other nodes of the cluster if one fails (default: true). Set it to false behind a proxy. */
   readonly discover?: boolean;
@@ -83,8 +83,9 @@ export interface PlaceOptions {
   /**
    * The only environment variables that the workers get, apart from basic ones such as `PATH`. Pass their names, or an object with values.
    * Without this option, a sandbox gets none. Other workers get all, so a file such as `.env` in the project keeps them on this machine.
+   * The code of a pool fails if it reads another variable of this program. The value undefined withholds one on purpose.
    */
-  readonly env?: readonly string[] | Readonly<Record<string, string>> | undefined;
+  readonly env?: readonly string[] | Readonly<Record<string, string | undefined>> | undefined;
 }
 
 /** The options of a pool. The options of a job among them apply to each job of the pool. */

@@ -4,7 +4,7 @@ import { abandonJob } from '@das/api-client';
 import { isJobEnded } from '@das/contracts';
 import { identifySelf, resolveEndpoint } from '@das/cluster-home';
 import { type Cancel, UsageError, getErrorMessage, succeeds, tryOr } from '@das/kernel';
-import { sleep } from '@das/platform/basics';
+import { readTimeZone, sleep } from '@das/platform/basics';
 import { ItemPaths, readSavedIncludes } from '@das/path-rules';
 import {
   type WorkspaceManifest,
@@ -140,6 +140,7 @@ class ManifestWriter {
       ...inherited,
       umask,
       limits,
+      timeZone: readTimeZone(fields.variables),
       key: createWorkspaceKey(),
       place: await readMachineFingerprint(fields.folder),
     };

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { decodeExactly, decodeSource } from '@das/bundles';
 import { type CommandSpec, type Language, type Variables, withUnixLines, hasTrait, runtimes } from '@das/contracts';
 import { toPlainJson } from '@das/input';
-import { findShellProgram, getUserFolder } from '@das/platform/basics';
+import { findShellProgram, getUserFolder, readTimeZone } from '@das/platform/basics';
 import {
   type ClusterAccount,
   type LocalJobRecord,
@@ -79,6 +79,7 @@ export async function createManifest(
     }),
     interpreter: findInterpreter(code.language, folder, variables),
     variables,
+    timeZone: readTimeZone(variables),
     ...readProcessSettings(io.callerAttributes),
   };
   const series = code.command?.once === true ? undefined : findSeries(manifest, earlier, joblog?.path);

@@ -1,7 +1,16 @@
 import type { ClusterClient } from '@das/api-client';
-import { type JobOptions, type JobView, Fault, api, checkPermittedLimits, limits } from '@das/contracts';
+import {
+  type JobOptions,
+  type JobView,
+  Fault,
+  api,
+  checkPermittedLimits,
+  describeSurroundings,
+  limits,
+  surroundingVariables,
+} from '@das/contracts';
 import { formatBytes } from '@das/kernel';
-import { createId } from '@das/platform/basics';
+import { createId, readTimeZone } from '@das/platform/basics';
 import { ManifestFolder } from '@das/local-workspaces';
 import type { InputPart } from '../client/multipart.js';
 import type { Submission } from '../client/send-submission.js';
@@ -65,7 +74,15 @@ export class SandboxMode implements JobMode {
     const sent = program && (await createCodeParts(client, program.code, signal));
     const input = list === undefined ? parts.input : await this.#sendFiles(client, list, spec, signal);
     const headers = toTraceHeaders(io.env['TRACEPARENT'], note);
-    const all = { ...parts, spec: { ...spec, ...program?.spec, ...sent?.spec }, code: sent?.code, input, headers };
+    // A retry keeps those of its job, so that all results fit together.
+    const own = parts.retryOf === undefined && describeSurroundings({ ...io.env, TZ: readTimeZone(io.env) });
+    const all = {
+      ...parts,
+      spec: { ...own, ...spec, ...program?.spec, ...sent?.spec },
+      code: sent?.code,
+      input,
+      headers,
+    };
     const job = await submitJob(client, all, `das-${createId()}`, submission);
     // The job runs already, so an error must not end the command. The next command continues this work.
     this.#housework = Promise.allSettled([tidyOpenJobs(client, new ManifestFolder(io.env))]);
@@ -109,12 +126,13 @@ async function checkCapacity(client: ClusterClient, options: JobOptions, signal:
 
 /** Variables that a worker or its shell sets, or that describe only the user's session. */
 const ownVariable =
-  /^(DAS_\w+|\w+_THREADS|GOMAXPROCS|LOKY_MAX_CPU_COUNT|CUDA_VISIBLE_DEVICES|TRACEPARENT|PATH|HOME|LANG|TMPDIR|(OLD)?PWD|SHELL|SHLVL|HOSTNAME|_)$/;
+  /^(DAS_\w+|\w+_THREADS|GOMAXPROCS|LOKY_MAX_CPU_COUNT|CUDA_VISIBLE_DEVICES|TRACEPARENT|PATH|HOME|TMPDIR|(OLD)?PWD|SHELL|SHLVL|HOSTNAME|_)$/;
 
 /** Returns a note if a command reads variables of the user's shell that the job does not get. A shell treats them as empty. */
 function listVariableNotes(text: string, passed: object, env: ProcessIo['env']): string[] {
   const used = new Set([...text.matchAll(/(?<!\\)\$\{?([A-Za-z_]\w*)/g)].map(([, name = '']) => name));
   const isAssigned = (name: string): boolean => new RegExp(`\\b(${name}=|(for|read) ${name}\\b)`).test(text);
+  for (const name of surroundingVariables) used.delete(name);
   const names = [...used].filter(
     (name) => Object.hasOwn(env, name) && !Object.hasOwn(passed, name) && !ownVariable.test(name) && !isAssigned(name),
   );

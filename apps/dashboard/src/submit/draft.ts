@@ -9,6 +9,7 @@ import {
   defaultLanguage,
   findLanguage,
   hasTrait,
+  describeSurroundings,
 } from '@das/contracts';
 import { type FormatDraft, detectedFormat } from './input-format.js';
 
@@ -96,7 +97,8 @@ export function toSpec(draft: Draft, fields: readonly OptionField[]): Record<str
   const options = buildOptions(values);
   const { code, command } = toCode(draft);
   return {
-    ...draft.original?.others,
+    // The language of a browser says little about the locale in which its user runs commands.
+    ...(draft.original?.others ?? describeSurroundings({ TZ: new Intl.DateTimeFormat().resolvedOptions().timeZone })),
     ...options,
     code,
     command: command && { ...command, ...(options['command'] as object | undefined) },

@@ -21,6 +21,7 @@ import { InputFiles } from '../files/input-files.js';
 import { createCommit, failJob } from './parts/commit-request.js';
 import { toImportOutcome } from './parts/crash-outcomes.js';
 import type { PartContext, RunState } from './parts/part-context.js';
+import { toScriptContext } from './parts/work.js';
 
 /** Prepares a worker for its first part: applies the limits of the job, and imports the script. */
 @Injectable()
@@ -93,7 +94,7 @@ async function bindScript(
   worker.codeFolder = folders.folder;
   return {
     job,
-    context: spec.options.context,
+    context: toScriptContext(spec.options),
     language,
     filename,
     text: code.text,

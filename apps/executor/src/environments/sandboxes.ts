@@ -1,5 +1,12 @@
 import process from 'node:process';
-import { type JobSpec, canHaveEffects, confinesWorkers } from '@das/contracts';
+import {
+  type JobSpec,
+  canHaveEffects,
+  confinesWorkers,
+  findNodeLocale,
+  hasTrait,
+  surroundingVariables,
+} from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import { NODE_ID } from '@das/platform';
 import { createThreadEnvironment } from '@das/sandbox';
@@ -8,6 +15,7 @@ import { JobLogsService } from '../output/job-logs.service.js';
 import { type WorkerSetup, nameMaskedVariables } from '@das/environments';
 import { VariablesService } from '../workers/variables.service.js';
 import { WorkersService } from '../workers/workers.service.js';
+import { Surroundings } from './surroundings.js';
 import { findWorkerKey } from './worker-key.js';
 
 // A process can read its umask only by setting another one.
@@ -17,6 +25,8 @@ process.umask(nodeUmask);
 /** Gives a sandbox job what its options request, and nothing else. */
 @Injectable()
 export class Sandboxes {
+  readonly #surroundings = new Surroundings();
+
   constructor(
     @Inject(NODE_ID) private readonly node: NodeId,
     private readonly variables: VariablesService,
@@ -36,11 +46,16 @@ export class Sandboxes {
     if (sandbox.refusal) throw sandbox.refusal;
     // The job must know about this, because it can change a result.
     if (sandbox.lacksProc) await this.logs.note(spec.job, 'proc', `on ${this.node}, ${sandboxWarning}`);
-    const { env, mask } = this.variables.open(spec);
-    const masked = spec.command === undefined && nameMaskedVariables(Object.keys(env ?? {}));
+    const { env: explicit = {}, mask } = this.variables.open(spec);
+    const env = { ...(await this.#surroundings.fit(spec, explicit)), ...explicit };
+    const secrets = Object.keys(explicit).filter((name) => !surroundingVariables.includes(name));
+    const masked = spec.command === undefined && nameMaskedVariables(secrets);
+    // Node.js reads its locale only at its start.
+    const LANG = hasTrait(spec.language, 'runsInNode') ? findNodeLocale(env) : undefined;
+    const startVariables = LANG === undefined ? undefined : { LANG };
     const grantFolders = (read ?? write) && (() => folders.grant(spec.job, { read, write }));
     return {
-      binding: { network, venv, grantFolders, key: await findWorkerKey(spec) },
+      binding: { network, venv, grantFolders, startVariables, key: await findWorkerKey(spec) },
       script: {
         env: { ...(cpus !== undefined && createThreadEnvironment(cpus)), ...env, ...masked },
         ...(write !== undefined && { umask: nodeUmask }),

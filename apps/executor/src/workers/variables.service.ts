@@ -1,4 +1,4 @@
-import { type JobSpec, type Variables, annotateOption } from '@das/contracts';
+import { type JobSpec, type Variables, annotateOption, surroundingVariables } from '@das/contracts';
 import { SecretMask, noMask } from '@das/environments';
 import { CommonSettings, ENVIRONMENT, type Env, type SecretBox, StartError, loadSecretBox } from '@das/platform';
 import { NodeIncompatibleError } from '@das/workers';
@@ -48,7 +48,8 @@ export class VariablesService {
         'give all nodes the same token, and submit the job again with --env',
       ).annotate([annotateOption('env')]);
     const env = { ...this.#ofNode, ...(JSON.parse(text) as Variables) };
-    const values = Object.values(env);
-    return values.length === 0 ? { mask: noMask } : { env, mask: new SecretMask(values) };
+    if (Object.keys(env).length === 0) return { mask: noMask };
+    const secrets = Object.entries(env).flatMap(([name, value]) => (surroundingVariables.includes(name) ? [] : value));
+    return { env, mask: secrets.length === 0 ? noMask : new SecretMask(secrets) };
   }
 }

@@ -39,6 +39,10 @@ export function checkKnownOptions(used: readonly string[], choice: NodeChoice, n
         hint: `${hint}, or submit the job with the older version`,
       },
     );
+  if (used.includes('surroundings'))
+    throw new Fault('NODE_NONE_FITS', `${names.join(', ')} cannot give a job your time zone, locale and NODE_ENV`, {
+      hint: `${hint}, or submit the job with the older version`,
+    });
   throw new Fault('NODE_NONE_FITS', `the option ${used.join(', ')} is too new for ${names.join(', ')}`, {
     field: used[0],
     hint: `${hint}, or omit the option`,

@@ -163,16 +163,20 @@ export class NodesService {
 
   /**
    * Checks that the nodes permit the limits of a job and know its options. Jobs that share workers are many and small, and a list of nodes
-   * would be a large part of their cost. So a recent list can accept them, but only a new one refuses them.
+   * would be a large part of their cost. So a recent list can accept them, but only a new one refuses them. The same holds for the
+   * surroundings, which most clients send with each job.
    * @throws Fault NODE_NONE_FITS with the reason; a retryable Fault if the nodes are unknown.
    */
   async checkNeeds(options: JobOptions): Promise<void> {
-    const check = async (read: ReadNodes): Promise<void> => {
-      await checkLimits(options, read);
-      await checkOptions(options, read);
+    const check = async (given: JobOptions, read: ReadNodes): Promise<void> => {
+      await checkLimits(given, read);
+      await checkOptions(given, read);
     };
-    if (options.shareWorkers === true && (await succeeds(check(this.cluster.readRecentNodes)))) return;
-    await check(() => this.cluster.readNodes());
+    const { readRecentNodes } = this.cluster;
+    const { surroundings, ...others } = options;
+    if (options.shareWorkers === true && (await succeeds(check(options, readRecentNodes)))) return;
+    const isKnown = surroundings !== undefined && (await succeeds(checkOptions(options, readRecentNodes)));
+    await check(isKnown ? others : options, () => this.cluster.readNodes());
   }
 
   /** Checks that the nodes can read a bundle with a layer. @throws like {@link checkNeeds}. */

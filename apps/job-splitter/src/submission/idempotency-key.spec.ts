@@ -19,7 +19,13 @@ describe('the identity of a submission', () => {
     );
   });
 
+  it("depends neither on the caller's context nor on its zone and locale", () => {
+    const caller = { callerContext: { request: 2 }, surroundings: { TZ: 'Asia/Tokyo', LANG: 'ja_JP.UTF-8' } };
+    expect(digest({ params: { a: 1 }, ...caller }, items('1', '2'))).toBe(whole);
+  });
+
   it.each([
+    ['NODE_ENV', { params: { a: 1 }, surroundings: { NODE_ENV: 'production' } }, [items('1', '2')]],
     ['items', { params: { a: 1 } }, [items('1', '3')]],
     ['one item more', { params: { a: 1 } }, [items('1', '2', '3')]],
     ['the border of two items', { params: { a: 1 } }, [items('12')]],

@@ -120,7 +120,9 @@ export function toResubmission(
   if (kept === 0) return { of: old.job, items };
   checkKeptResults(old, spec);
   const causes = (['code', 'parameters', 'variables'] as const).filter((name) =>
-    name === 'variables' ? !hasSameVariables : !isDeepStrictEqual(pick[name](old), pick[name](spec)),
+    name === 'variables'
+      ? !hasSameVariables || !isDeepStrictEqual(old.options.surroundings, spec.options.surroundings)
+      : !isDeepStrictEqual(pick[name](old), pick[name](spec)),
   );
   const before = old.retry?.mixed;
   const mixed =
@@ -134,7 +136,11 @@ const pick = {
     [code, bundle && filename, commandText, options.venv],
     [command?.words, command?.items, command?.values],
   ],
-  parameters: ({ params, exactParams, options }: JobSpec) => [exactParams ?? { ...params }, options.context],
+  parameters: ({ params, exactParams, options }: JobSpec) => [
+    exactParams ?? { ...params },
+    options.context,
+    options.callerContext,
+  ],
 };
 
 function checkKeptResults(old: JobSpec, now: JobSpec): void {

@@ -1,5 +1,5 @@
 import { Inject, Injectable } from '@nestjs/common';
-import { type JobSpec, hasScope } from '@das/contracts';
+import { type JobSpec, hasScope, maySelectLocale } from '@das/contracts';
 import type { FieldUse } from '@das/contracts/parallel';
 import { formatExactJson, hasExactNumber, toPlainJson } from '@das/input';
 import type { NodeId } from '@das/kernel';
@@ -116,6 +116,7 @@ export class SpecBuilderService {
       feederToken: plan.input.kind === 'blocks' && plan.input.open?.exclusive ? caller.tokenId : undefined,
       ...inspected.code,
       command,
+      selectsLocale: selectsLocale(submission) || undefined,
       ...plan,
       workspace: workspace && {
         ...workspace,
@@ -154,6 +155,13 @@ export class SpecBuilderService {
     const { nodes, awaitsHosts } = await this.slots.list(submission);
     return awaitsHosts ? [] : explainJobs(submission, ownsCluster(caller), nodes);
   }
+}
+
+/** A program or a script of the user can run anything. */
+function selectsLocale({ command, code, surroundings }: CheckedSubmission): boolean {
+  if (command === undefined || surroundings === undefined) return false;
+  const isOwn = command.run === 'file' || code.bundle !== undefined;
+  return isOwn || maySelectLocale([code.text ?? '', ...(command.words ?? [])].join('\n'));
 }
 
 const ownsCluster = ({ scopes }: Caller): boolean => hasScope(scopes, 'admin');

@@ -51,6 +51,7 @@ export function parseSubmission(value: unknown, archive = false): CheckedSubmiss
     checkText(submission.code);
   checkParams(submission.params);
   checkContext(submission);
+  checkSmallObject('callerContext', submission.callerContext, 'capture only IDs, such as that of the tenant');
   checkSmallObject('metadata', submission.metadata, 'store the data in your own database, and send only its ID');
   checkInputFormat(submission);
   if (submission.input !== undefined && 'range' in submission.input) checkRange(submission.input.range);

@@ -18,6 +18,7 @@ const optionsOutsideKey: readonly (keyof StoredOptions)[] = [
   ...(['name', 'origin', 'keep', 'sample', 'reuse', 'resume', 'context', 'metadata', 'objects', 'buckets'] as const),
   ...(['retries', 'retryDelayMs', 'tolerate', 'halt', 'timeoutMs', 'deadlineMs'] as const),
   ...(['placement', 'hosts', 'priority', 'concurrency', 'rate', 'speculativeAttempts', 'itemsPerPart'] as const),
+  'callerContext',
 ];
 
 /**

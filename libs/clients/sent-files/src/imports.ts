@@ -38,11 +38,17 @@ interface Search {
   readonly text?: string | undefined;
   /** Returns whether a module may be sent. The imports of the others are not followed. */
   readonly isWanted?: (path: string) => boolean;
+  /** Modules that are needed although nothing imports them. */
+  readonly further?: readonly string[];
+  readonly onSource?: (path: string, text: string) => void;
 }
 
 /** Returns what the module at the absolute path `entry` needs. A missing module is omitted. @throws file system errors. */
-export async function followImports(entry: string, { text, isWanted = () => true }: Search = {}): Promise<ImportGraph> {
-  const modules = new Set([entry]);
+export async function followImports(
+  entry: string,
+  { text, isWanted = () => true, further = [], onSource }: Search = {},
+): Promise<ImportGraph> {
+  const modules = new Set([entry, ...further]);
   const packages: Array<ImportGraph['packages'][number]> = [];
   const configuration = new Configuration();
   // The loop also visits the modules that it adds.
@@ -50,7 +56,9 @@ export async function followImports(entry: string, { text, isWanted = () => true
     if (by !== entry && !hasTrait(detectLanguage(by), 'hasTraceableImports')) continue;
     await yieldIfDue();
     configuration.addModule(by);
-    for (const specifier of listSpecifiers((by === entry ? text : undefined) ?? readFileSync(by, 'utf8'))) {
+    const source = (by === entry ? text : undefined) ?? readFileSync(by, 'utf8');
+    onSource?.(by, source);
+    for (const specifier of listSpecifiers(source)) {
       await yieldIfDue();
       const module = findModule(listPaths(specifier, by, configuration));
       const name = packagePattern.exec(specifier)?.[0];

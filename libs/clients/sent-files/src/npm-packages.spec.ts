@@ -32,6 +32,17 @@ async function findLayout(sources: Record<string, string>): Promise<Record<strin
 }
 
 describe('the npm packages of a script', () => {
+  it('include the generated folders from which they import, also with pnpm', async () => {
+    const store = 'node_modules/.pnpm/client@1/node_modules';
+    install(`${store}/@orm/client`);
+    write(`${store}/@orm/client/index.js`, `{ "folder": "client", "text": "require('.orm/client')" }`);
+    for (const name of ['.orm', '.other']) install(`${store}/${name}/client`);
+    mkdirSync(join(root, 'node_modules/@orm'));
+    symlinkSync(join(root, store, '@orm/client'), join(root, 'node_modules/@orm/client'));
+    const layout = await findLayout({ 'job.js': "import '@orm/client';" });
+    expect(Object.keys(layout)).toEqual(['node_modules/@orm/client', 'node_modules/.orm/client']);
+  });
+
   it('are those that it imports at run time, also through its modules', async () => {
     const used = ['@s/a', 'b', 'c', 'd', 'e'];
     for (const name of [...used, 'fs', 'das', 'types', 'comment', 'test']) install(`node_modules/${name}`);

@@ -1,7 +1,7 @@
-import { existsSync } from 'node:fs';
-import { readFile, realpath } from 'node:fs/promises';
+import { existsSync, readFileSync } from 'node:fs';
+import { readFile, readdir, realpath } from 'node:fs/promises';
 import { dirname, join, posix, relative } from 'node:path';
-import { type FoundFile, InvalidBundleError, isOutside } from '@das/bundles';
+import { type FoundFile, InvalidBundleError, isOutside, mapPaced } from '@das/bundles';
 import { limits } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import { describeWithheld, listPackageFiles } from './package-files.js';
@@ -37,6 +37,7 @@ export async function findPackageFiles(
 ): Promise<FoundFile[]> {
   const layout = await placeImports(imports);
   const found: FoundFile[] = [];
+  const findGenerated = createGeneratedFinder();
   // The loop also visits the packages that it adds.
   for (const [path, real] of layout) {
     if (!isOutside(relative(real, home)))
@@ -44,12 +45,47 @@ export async function findPackageFiles(
         `${path} leads to ${real}, but your whole home folder is never sent`,
         'a package with a folder of its own',
       );
-    for (const name of await listDependencies(real)) await placeDependency(layout, name, path, real);
+    const isGenerated = posix.basename(path).startsWith('.');
+    for (const name of isGenerated ? [] : await listDependencies(real)) await placeDependency(layout, name, path, real);
     const { sent, withheld } = await listPackageFiles(real);
+    for (const name of isGenerated ? [] : await findGenerated(real, sent))
+      layout.set(`${findHolder(path)}/${name}`, await realpath(join(findHolder(real), name)));
     for (const file of sent) found.push({ path: `${path}/${file}`, full: `${real}/${file}` });
     if (withheld.length > 0) note?.(describeWithheld(real, withheld));
   }
   return found;
+}
+
+/** Returns the folder `node_modules` that contains a package. */
+const findHolder = (path: string): string => path.slice(0, path.lastIndexOf('node_modules/') + 'node_modules'.length);
+
+/** Package managers and build tools keep their own data in these folders. */
+const toolPattern = /^\.(bin|cache|pnpm|store|deno|bun|ignored|tmp|vite.*)$/;
+
+/**
+ * Returns a function that finds the hidden folders next to an installed package from which it imports, such as `.prisma`. A generator
+ * writes them, so no `package.json` names them.
+ */
+function createGeneratedFinder(): (real: string, files: readonly string[]) => Promise<string[]> {
+  const hidden = new Map<string, string[]>();
+  return async (real, files) => {
+    if (!real.includes('/node_modules/')) return [];
+    const holder = findHolder(real);
+    if (!hidden.has(holder)) {
+      const folders = (await readdir(holder, { withFileTypes: true })).filter((entry) => entry.isDirectory());
+      hidden.set(
+        holder,
+        folders.map(({ name }) => name).filter((name) => name.startsWith('.') && !toolPattern.test(name)),
+      );
+    }
+    const names = hidden.get(holder)!;
+    const entries = names.length === 0 ? [] : files.filter((file) => /^[^/]+\.[cm]?js$/.test(file));
+    const found = await mapPaced(entries, (file) => {
+      const text = readFileSync(join(real, file), 'latin1');
+      return names.filter((name) => ["'", '"'].some((quote) => text.includes(`${quote}${name}/`)));
+    });
+    return [...new Set(found.flat())];
+  };
 }
 
 /** A package in a folder of the bundle keeps its path. A package from a folder above the bundle is placed at its top level. */

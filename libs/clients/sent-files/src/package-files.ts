@@ -69,7 +69,7 @@ function isPrivate(root: string, path: string): boolean {
 }
 
 /** Returns a test for the paths that the `.dasignore` of the package excludes, or the one in a folder above it, such as a monorepo. */
-function readIgnoreRules(root: string): (path: string) => boolean {
+export function readIgnoreRules(root: string): (path: string) => boolean {
   const all = listAncestors(root).flatMap((folder) => {
     const file = join(folder, ignoreFile);
     if (statSync(file, { throwIfNoEntry: false })?.isFile() !== true) return [];

@@ -266,6 +266,7 @@ export const remoteSettingsSchema = z.object({
   uid: z.int().min(0),
   gid: z.int().min(0),
   umask: mode,
+  timeZone: z.string().max(4_096).optional(),
   limits: z.record(z.string().max(16), z.tuple([limit, limit])),
   /** The folders of software that the workers of a node may share (ADR 27). Some can be missing. */
   sharedFolders: z.array(path).max(sharedFoldersMax),

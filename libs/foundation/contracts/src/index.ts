@@ -37,6 +37,7 @@ export * from './values/waiting.js';
 export * from './values/option-text.js';
 export * from './origin.js';
 export * from './values/traceparent.js';
+export * from './values/surroundings.js';
 export * from './values/variables.js';
 export * from './access/workspace.js';
 export * from './access/series.js';

@@ -9,6 +9,7 @@ import { haltPattern } from './values/option-text.js';
 import { originSchema } from './origin.js';
 import { resourceLimitsSchema } from './values/resources.js';
 import { schedulingOptions } from './values/scheduling-options.js';
+import { surroundingsSchema } from './values/surroundings-schema.js';
 import { variablesSchema } from './values/variables.js';
 
 /**
@@ -178,6 +179,13 @@ export const jobOptionsSchema = z.strictObject({
     .describe(
       'a small JSON object that a script reads as `das.context`. Unlike `params`, it travels with each part, so jobs with different values can share workers',
     ),
+  callerContext: z
+    .record(z.string(), z.unknown())
+    .optional()
+    .describe(
+      'a small JSON object that describes the caller, such as its tenant. A script reads it as `das.context.callerContext`. Unlike `context`, a repeated submission need not have the same',
+    ),
+  surroundings: surroundingsSchema.optional(),
   metadata: z
     .record(z.string(), z.unknown())
     .optional()

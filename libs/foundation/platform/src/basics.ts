@@ -23,6 +23,7 @@ export {
 export { type Gpu, findGpus } from './machine/gpus.js';
 export { getUserFolder, listPrivatePlaces, recordHome } from './machine/private-places.js';
 export { readSpareBytes } from './machine/spare-space.js';
+export { hasTimeZone, readTimeZone } from './machine/time-zone.js';
 export { getTunnelSocket } from './http/tunnel-sockets.js';
 export { replaceFile } from '@das/atomic-fs';
 export { getCaMark, requestHttp, startHttpRequest, type Trust } from './http/request-http.js';

@@ -8,6 +8,7 @@ export {
   type Slot,
   ItemsFailedError,
 } from './environment.js';
+export { isLocaleInstalled } from './locales.js';
 export { type MaskedStream, SecretMask, nameMaskedVariables, noMask } from './secret-mask.js';
 export type { WorkerHooks, WorkerSetup } from './worker-setup.js';
 export { type WorkspaceParser, ExecutorHost, WorkspaceJobs } from './workspace-jobs.js';

@@ -89,7 +89,7 @@ class NodeWorker {
       if (head.workspace !== undefined) process.chdir(head.workspace.folder);
       await this.#script.load(head, { channel: this.channel, linking: this.linking });
       this.#context = new SavedContext();
-      this.#left = this.#leftFiles.find();
+      this.#left = this.#script.isPool ? undefined : this.#leftFiles.find();
       return null;
     } catch (thrown) {
       if (thrown instanceof Closed) throw thrown;
@@ -112,7 +112,7 @@ class NodeWorker {
     };
     const done = await this.#context.run(() => this.#tracing.tracePart(head.traceparent, work));
     this.state.output?.end();
-    if (this.state.output === undefined) this.#left ??= this.#leftFiles.find();
+    if (this.state.output === undefined && !this.#script.isPool) this.#left ??= this.#leftFiles.find();
     this.state.locks.end();
     this.state.at(head.to);
     return { ...done, ...(this.state.ending.hasGivenUp && { isSpent: true }), left: this.#left };

@@ -94,6 +94,11 @@ export class Script {
     await this.#startUp;
   }
 
+  /** The working directory of a pool is read-only, so its files in HOME are meant to be temporary. */
+  get isPool() {
+    return this.#startUp !== undefined;
+  }
+
   has(name) {
     return this.#functions.get(name) !== undefined;
   }

@@ -2,6 +2,7 @@ export * from './core/index.js';
 export { selectAccounts } from './core/accounts.js';
 export { listCommandWords, splitShellWords } from './core/command-words.js';
 export { type Continuation, type Difference, compareEnvironments } from './core/environment/environment.js';
+export { isBasicVariable } from './core/environment/basic-variables.js';
 export { isNotedVariable, isSessionVariable } from './core/environment/session-variables.js';
 export { type InputFile, type Intent, findChangedInputs, findInDoubt, findUnflushed } from './core/intents.js';
 export { compareMachineFingerprints } from './core/machine-fingerprint.js';

@@ -1,7 +1,7 @@
 /* The object with which an application runs the methods of a provider as jobs. */
 import { ProblemError } from '@das/api-client';
 import { Inject, NotFoundException } from '@nestjs/common';
-import type { Das } from '../das.js';
+import { Das } from '../das.js';
 import type { Job } from '../job.js';
 import type { Submitter } from '../pool/caller.js';
 import { readCallName } from '../pool/job-format.js';
@@ -51,7 +51,7 @@ export class Jobs<T> {
    * @throws NotFoundException if the method has no such job; ProblemError, NoClusterError.
    */
   async get<Method extends JobMethod<T>>(method: Method, id: string): Promise<Job<ResultOf<T[Method]>>> {
-    const job = this.#das.job<ResultOf<T[Method]>>(id);
+    const job = Das.getConnection(this.#das).openJob<ResultOf<T[Method]>>(id, { isSandboxed: true });
     const status = isId(id) ? await job.status().catch(ignoreMissing) : undefined;
     // The cluster also accepts `last` for an ID, with which a stranger could find the job of someone else.
     if (status?.id === id && readCallName(status) === joinCallName(this.#provider, method)) return job;

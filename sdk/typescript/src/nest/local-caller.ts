@@ -1,9 +1,21 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
 import * as common from '@nestjs/common';
 import * as core from '@nestjs/core';
 import { unlessAborted } from '@das/platform/basics';
+import { type CodeFacts, explainError } from '../hints.js';
 import type { Caller } from '../pool/caller.js';
+import { type CapturedContext, restoreContext } from '../pool/contexts.js';
+import { isError } from '../pool/error-values.js';
+import { captureContext } from '../pool/job-values.js';
+import { readTraceHeaders, runInTrace } from '../pool/tracing.js';
 import { type EncodedValue, decodeThrown, decodeValue, encodeThrown, encodeValue } from '../pool/values.js';
+import type { PoolOptions } from '../types.js';
+import { LocalWorker, guardIfConfigService } from './local/local-worker.js';
+import { inheritOverrides } from './local/overrides.js';
 import { ProviderHost } from './provider-host.js';
+
+/** Has the name of the module whose context is starting in this process. */
+export const startingModule = new AsyncLocalStorage<string>();
 
 /**
  * Runs the calls of a pool in this process, for tests. As in a worker, the module has its own application context, and all values are
@@ -12,15 +24,27 @@ import { ProviderHost } from './provider-host.js';
 export class LocalCaller implements Caller {
   readonly callsMax = 1;
 
-  private constructor(private readonly host: ProviderHost) {}
+  private constructor(
+    private readonly host: ProviderHost,
+    private readonly worker: LocalWorker,
+    private readonly facts: CodeFacts,
+  ) {}
 
-  /** @throws the errors of the module. */
-  static async create(module: common.Type): Promise<LocalCaller> {
-    const context = await core.NestFactory.createApplicationContext(module, { abortOnError: false });
+  /** `application` has the modules of the test, whose overrides apply. @throws the errors of the module. */
+  static async create(
+    module: common.Type,
+    options: PoolOptions,
+    application: core.ModulesContainer,
+  ): Promise<LocalCaller> {
+    const worker = new LocalWorker(options);
+    const start = () => core.NestFactory.createApplicationContext(module, { abortOnError: false });
+    const context = await worker.run(() =>
+      startingModule.run(module.name, () => inheritOverrides(application, guardIfConfigService, start)),
+    );
     const host = new ProviderHost({ core, common }, context);
     // Nest has one logger for each process, and here it belongs to the test. So the module's logger is only checked.
     await host.findLogger();
-    return new LocalCaller(host);
+    return new LocalCaller(host, worker, { isSandboxed: options.sandbox });
   }
 
   start(providers: readonly string[]): Promise<boolean> {
@@ -35,16 +59,25 @@ export class LocalCaller implements Caller {
   async call(name: string, args: readonly unknown[], signal?: AbortSignal): Promise<unknown> {
     signal?.throwIfAborted();
     const copies = decodeValue(encodeValue(args, 'arguments'), 'arguments') as unknown[];
-    const outcome = this.host.call(name, copies).then(
+    const outcome = this.#call(name, copies, captureContext()).then(
       (result) => decodeValue(encodeValue(result, 'result'), 'result'),
-      (thrown: unknown) => Promise.reject(decodeThrown(encodeThrown(thrown)) as Error),
+      (thrown: unknown) => {
+        const copy = decodeThrown(encodeThrown(thrown));
+        if (isError(copy)) explainError(copy, this.facts);
+        throw copy;
+      },
     );
     return unlessAborted(signal, outcome, () => signal?.reason as Error);
   }
 
   /** Calls a method for an item of a job. @throws the error of the method, unchanged. */
-  async runItem(name: string, item: EncodedValue): Promise<EncodedValue> {
-    return encodeValue(await this.host.call(name, [decodeValue(item, 'item')]), 'result');
+  async runItem(name: string, item: EncodedValue, context: CapturedContext | undefined): Promise<EncodedValue> {
+    return encodeValue(await this.#call(name, [decodeValue(item, 'item')], context), 'result');
+  }
+
+  #call(name: string, args: readonly unknown[], context: CapturedContext | undefined): Promise<unknown> {
+    const trace = readTraceHeaders();
+    return this.worker.run(() => runInTrace(trace, () => restoreContext(context, () => this.host.call(name, args))));
   }
 
   close(): Promise<void> {

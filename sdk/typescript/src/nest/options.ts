@@ -18,7 +18,7 @@ export const DAS_OPTIONS = Symbol('options of DasModule');
 
 /** @throws the errors of `connect`. @internal */
 export async function createClient({ local = false, ...options }: DasModuleOptions): Promise<Das> {
-  if (local) return new Das(new LocalConnection());
+  if (local) return new Das(new LocalConnection(options.sandbox));
   const log = new Logger('DasModule');
   const { onNote = (message) => log.log(message), onWarning = (message) => log.warn(message) } = options;
   return connect({ ...options, onNote, onWarning });

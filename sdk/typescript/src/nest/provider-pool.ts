@@ -1,14 +1,15 @@
-import { AsyncLocalStorage } from 'node:async_hooks';
 import type { DynamicModule, FactoryProvider, ModuleMetadata, OnApplicationShutdown, Type } from '@nestjs/common';
+import { ModulesContainer } from '@nestjs/core';
 import { Das } from '../das.js';
 import { findModuleFile } from '../node/module-file.js';
 import type { OpenPool } from '../pool/caller.js';
 import { Pool } from '../pool/pool.js';
 import type { PoolOptions } from '../types.js';
 import { Jobs, getJobsToken } from './jobs.js';
-import { LocalCaller } from './local-caller.js';
+import { LocalCaller, startingModule } from './local-caller.js';
 import { LocalConnection } from './local/local-connection.js';
 import { LocalSubmitter } from './local/local-submitter.js';
+import { recordOverrides } from './local/overrides.js';
 import { type ProviderClass, createRemote, getRemoteToken } from './remote.js';
 import { workerModuleKey } from './worker.js';
 
@@ -39,9 +40,6 @@ export interface AsyncPoolOptions
 
 const defaultShutdownMs = 10_000;
 
-/** Has the name of the module whose context is starting in this process, with `local: true`. */
-const startingModule = new AsyncLocalStorage<string>();
-
 /** Closes a pool with its application. Nest shuts global modules down last, so the client is still open then. @internal */
 export class ProviderPool implements OnApplicationShutdown {
   constructor(
@@ -64,11 +62,13 @@ export function createPoolModule({
   useFactory,
   ...target
 }: AsyncPoolOptions): DynamicModule {
+  recordOverrides();
   const optionsToken = Symbol('options of a pool');
   const pool = {
     provide: ProviderPool,
-    useFactory: (options: ProviderPoolOptions, das?: Das) => openPool(target, options, das),
-    inject: [optionsToken, { token: Das, optional: true }],
+    useFactory: (options: ProviderPoolOptions, modules: ModulesContainer, das?: Das) =>
+      openPool(target, options, modules, das),
+    inject: [optionsToken, ModulesContainer, { token: Das, optional: true }],
   };
   const injected = target.providers.flatMap(provideRemoteAndJobs);
   const providers = [{ provide: optionsToken, useFactory, inject }, pool, ...injected];
@@ -88,14 +88,24 @@ const provideRemoteAndJobs = (provider: ProviderClass): FactoryProvider[] => [
   },
 ];
 
-async function openLocalPool(module: Type, connection: LocalConnection, options: PoolOptions): Promise<OpenPool> {
-  const caller = await startingModule.run(module.name, () => LocalCaller.create(module));
+async function openLocalPool(
+  module: Type,
+  connection: LocalConnection,
+  options: PoolOptions,
+  application: ModulesContainer,
+): Promise<OpenPool> {
+  const caller = await LocalCaller.create(
+    module,
+    { ...options, sandbox: options.sandbox ?? connection.sandbox },
+    application,
+  );
   return { caller, submitter: new LocalSubmitter(connection, caller, options, module.name) };
 }
 
 async function openPool(
   { file, module, providers }: PoolModule,
   { startMs, shutdownMs = defaultShutdownMs, ...options }: ProviderPoolOptions,
+  application: ModulesContainer,
   das: Das | undefined,
 ): Promise<ProviderPool> {
   if ((startingModule.getStore() ?? Reflect.get(globalThis, workerModuleKey)) === module.name)
@@ -108,7 +118,7 @@ async function openPool(
   const connection = Das.getConnection(das);
   const open =
     connection instanceof LocalConnection
-      ? await openLocalPool(module, connection, options)
+      ? await openLocalPool(module, connection, options, application)
       : connection.openPool(source, options);
   const names = providers.map(({ name }) => name);
   return new ProviderPool(open, options.name, shutdownMs, () => open.caller.start(names, startMs));

@@ -1,6 +1,9 @@
 /* The part of a pool's script that starts a Nest module in a worker. It imports only the types of Nest. */
 import { createRequire } from 'node:module';
+import { tryOr } from '@das/kernel';
 import type { INestApplicationContext, LoggerService, Type } from '@nestjs/common';
+import type { Guards } from '../pool/guards/guard-worker.js';
+import { type ConfigPackage, guardConfigService } from '../pool/guards/variables.js';
 import type { Exports, Target } from '../pool/targets.js';
 import { type NestPackages, ProviderHost } from './provider-host.js';
 
@@ -18,6 +21,7 @@ export async function loadProviders(
   das: { importModule(path: string): Promise<Exports> },
   file: string,
   moduleName: string,
+  { checkVariable }: Guards,
 ): Promise<Target> {
   Reflect.set(globalThis, workerModuleKey, moduleName);
   const importPackage = (name: string): Promise<unknown> => das.importModule(createRequire(file).resolve(name));
@@ -26,6 +30,8 @@ export async function loadProviders(
     common: await importPackage('@nestjs/common'),
     core: await importPackage('@nestjs/core'),
   } as NestPackages;
+  if (checkVariable !== undefined && tryOr(() => createRequire(file).resolve('@nestjs/config'), '') !== '')
+    guardConfigService((await importPackage('@nestjs/config')) as ConfigPackage, checkVariable);
   const module = findModule(await das.importModule(file), moduleName, file);
   const context = await nest.core.NestFactory.createApplicationContext(module, {
     abortOnError: false,

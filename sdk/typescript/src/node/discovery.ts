@@ -11,14 +11,16 @@ export type Env = Readonly<Record<string, string | undefined>>;
  * Returns the cluster of `DAS_URL`, or else the one that `das` uses, which starts if necessary and permitted.
  * @throws NoClusterError, UsageError, TypeError.
  */
-export async function findCluster(env: Env, { autoStart = true, onNote }: ConnectOptions): Promise<Credentials> {
+export async function findCluster(env: Env, options: ConnectOptions): Promise<Credentials> {
+  const { onNote } = options;
+  const autoStart = mayStartCluster(env, options);
   const ask = () =>
     askDas([], env, onNote).catch((thrown: unknown) => {
       throw new NoClusterError(`no cluster found: ${getErrorMessage(thrown)}`);
     });
   if (typeof autoStart !== 'boolean') throw new TypeError('the option `autoStart` must be true or false');
   const given = findGivenUrl({}, env);
-  if (given === undefined && !autoStart) return findRunningCluster(env, onNote);
+  if (given === undefined && !autoStart) return findRunningCluster(env, options);
   if (given === undefined) {
     onNote?.('asking `das` for the cluster, which it starts on this machine if necessary');
     return (await ask()) ?? failWithoutDas();
@@ -32,11 +34,17 @@ export async function findCluster(env: Env, { autoStart = true, onNote }: Connec
   return { urls, token: trusted.token, ca: trusted.ca, ownNodes: [] };
 }
 
-async function findRunningCluster(env: Env, note: ConnectOptions['onNote']): Promise<Credentials> {
+/** In production, a cluster of the client's own would vanish with its container, and take the jobs with it. */
+export const mayStartCluster = (env: Env, { autoStart = env['NODE_ENV'] !== 'production' }: ConnectOptions): boolean =>
+  autoStart;
+
+async function findRunningCluster(env: Env, { autoStart, onNote: note }: ConnectOptions): Promise<Credentials> {
+  const cause = autoStart === false ? 'the option autoStart: false' : 'NODE_ENV=production';
+  const permission =
+    autoStart === false ? '' : '. To keep the jobs on this machine, run `das up`, or pass autoStart: true';
   const fail = (reason: string): never => {
-    const hint =
-      "pass the options url and token, or set DAS_URL and DAS_TOKEN. In the cluster's account, `das env` prints the address, and `das token create USER` creates a token";
-    const message = `no cluster found, and the option autoStart: false forbids starting one (${reason})`;
+    const hint = `pass the options url and token, or set DAS_URL and DAS_TOKEN. In the cluster's account, \`das env\` prints the address, and \`das token create USER\` creates a token${permission}`;
+    const message = `no cluster found, and ${cause} forbids starting one (${reason})`;
     throw new NoClusterError(`${message}\nhint: ${hint}`, { hint });
   };
   const known = await askDas(['--if-running'], env, note).catch((thrown: unknown) => fail(getErrorMessage(thrown)));

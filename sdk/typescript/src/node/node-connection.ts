@@ -11,7 +11,7 @@ import { openValue } from '../pool/job-values.js';
 import { loadObject } from '../pool/objects.js';
 import type { PoolSource } from '../pool/worker-script.js';
 import type { ConnectOptions, PoolOptions } from '../types.js';
-import { type Env, findCluster } from './discovery.js';
+import { type Env, findCluster, mayStartCluster } from './discovery.js';
 import { KeepAlive } from './keep-alive.js';
 import { NodeLauncher } from './node-launcher.js';
 import { OpenPools } from './open-pools.js';
@@ -26,7 +26,8 @@ export async function openConnection(options: ConnectOptions): Promise<Connectio
     ...(options.token && { DAS_TOKEN: options.token }),
     ...(url && { DAS_URL: url }),
   };
-  const connection = new NodeConnection(await findCluster(env, options), env, options);
+  const autoStart = mayStartCluster(env, options);
+  const connection = new NodeConnection(await findCluster(env, options), env, { ...options, autoStart });
   try {
     return await connection.start();
   } catch (thrown) {

@@ -114,8 +114,9 @@ export class NodeLauncher {
     await Promise.all([this.#workspaceJobs.close(), this.#sandboxJobs.close()]);
   }
 
-  /** A variable that the code lacks can silently give way to a default. */
-  #checkVariables({ options }: Launch, processContext: ProcessContext): void {
+  /** A misspelt name leaves the code without its variable. The worker of a pool notices that itself. */
+  #checkVariables({ code, options }: Launch, processContext: ProcessContext): void {
+    if (isGenerated(code)) return;
     for (const name of selectVariables(options.env, processContext).missing)
       this.#warnings.warn(`the option env names ${name}, but this program has no such environment variable`);
   }
@@ -126,7 +127,10 @@ export class NodeLauncher {
     const asked = options.sandbox ?? this.options.sandbox;
     const isSandbox = asked ?? (await readDefaults()).sandbox;
     const isExpected =
-      options.env !== undefined || options.include !== undefined || (asked && typeof code === 'function');
+      isGenerated(code) ||
+      options.env !== undefined ||
+      options.include !== undefined ||
+      (asked && typeof code === 'function');
     if (isSandbox && !isExpected) this.#warnings.warn(sandboxWarning);
     return isSandbox;
   }

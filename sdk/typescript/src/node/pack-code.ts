@@ -1,19 +1,20 @@
 /* Packs the code of a sandbox job with the files that it needs, by the same rules as `das run --sandbox`. It needs no `das`. */
 import { join, relative } from 'node:path';
-import { type LocalObject, type UnlinkedFile, encodeBundle, readBundle } from '@das/bundles';
+import { type FoundFile, type LocalObject, type UnlinkedFile, encodeBundle, readBundle } from '@das/bundles';
 import {
   type ImportGraph,
   addPackageFiles,
   findIncludedFiles,
+  followApplication,
   followImports,
   needsFiles,
   placeModules,
 } from '@das/sent-files';
 import { functionFile, toSubmittedCode } from '../code.js';
 import { type GeneratedScript, type Launch, isGenerated, isUrl } from '../launcher.js';
-import type { Script } from '../types.js';
+import type { PlaceOptions, Script } from '../types.js';
 import { findModuleFile } from './module-file.js';
-import { type ProcessContext, resolveIncludes } from './process-context.js';
+import { type ProcessContext, listOmitted, resolveIncludes } from './process-context.js';
 import type { Warn } from './warnings.js';
 
 /** The context in which code is packed. */
@@ -43,23 +44,26 @@ export interface CodeVersion {
  */
 export async function packCode(
   given: Exclude<Launch['code'], Script>,
-  include: readonly string[],
+  options: PlaceOptions,
   { processContext, warn }: Packing,
   file: UnlinkedFile,
 ): Promise<CodeVersion> {
   const { folder, variables } = processContext;
   const code = isUrl(given) ? findModuleFile(given) : toGenerated(given);
   const module = typeof code === 'string' ? code : code.module?.file;
-  const graph = await (typeof code === 'string' ? followImports(code) : followGenerated(code, folder));
+  const paths = resolveIncludes(options, processContext);
+  const included = await findIncludedFiles(folder, paths, warn);
+  const { leftOut = [], ...graph } = await follow(code, processContext, included);
   const fields = { language: 'javascript', filename: functionFile };
-  if (typeof code !== 'string' && graph.modules.length + graph.packages.length + include.length === 0)
-    return { fields: { ...fields, text: code.createText('') } };
-  const paths = resolveIncludes({ include }, processContext);
-  const placed = placeModules(graph, folder, await findIncludedFiles(folder, paths, warn));
+  const hasFiles = graph.modules.length + graph.packages.length + included.length > 0;
+  const sandbox = { hasFiles, leftOut: leftOut.map((pattern) => relative(folder, pattern)) };
+  const gaps = { withheld: isGenerated(given) ? listOmitted(options, processContext) : [], sandbox };
+  if (typeof code !== 'string' && !hasFiles) return { fields: { ...fields, text: code.createText('', gaps) } };
+  const placed = placeModules(graph, folder, included);
   const named = [folder, ...(module === undefined ? [] : [module]), ...paths];
   const files = await addPackageFiles(placed, { env: variables, named, field: 'include', note: warn });
   const entry = relative(placed.root, typeof code === 'string' ? code : join(folder, functionFile));
-  const texts = typeof code === 'string' ? [] : [code.createText(relative(folder, module ?? folder))];
+  const texts = typeof code === 'string' ? [] : [code.createText(relative(folder, module ?? folder), gaps)];
   const generated = texts.map((text) => ({ path: entry, executable: false, data: Buffer.from(text) }));
   const copies = isGenerated(given) ? file : undefined;
   const bundle = await readBundle(files, { entry, generated, copies, layer: file });
@@ -74,9 +78,19 @@ function toGenerated(code: GeneratedScript | ((...args: never) => unknown)): Gen
 }
 
 /** A generated script has no file. It finds its imports as if it were in `folder`. */
-async function followGenerated({ module, source = '' }: GeneratedScript, folder: string): Promise<ImportGraph> {
+async function follow(
+  code: GeneratedScript | string,
+  { folder, variables: env }: ProcessContext,
+  included: readonly FoundFile[],
+): Promise<ImportGraph & { readonly leftOut?: readonly string[] }> {
+  if (typeof code === 'string') return followImports(code);
+  const { module, source = '' } = code;
   if (module !== undefined) {
-    const graph = await followImports(module.file);
+    const graph = await followApplication(module.file, {
+      cwd: folder,
+      env,
+      included: included.map(({ full }) => full),
+    });
     return { ...graph, packages: [...graph.packages, ...module.packages.map((name) => ({ name, by: module.file }))] };
   }
   const graph = await followImports(join(folder, functionFile), { text: source });

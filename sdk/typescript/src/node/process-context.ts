@@ -1,6 +1,10 @@
-import { existsSync } from 'node:fs';
-import { dirname, isAbsolute, resolve } from 'node:path';
-import { readEnvironment } from '@das/platform/basics';
+import { existsSync, readFileSync } from 'node:fs';
+import { basename, dirname, isAbsolute, resolve } from 'node:path';
+import { describeSurroundings, toSurroundingVariables } from '@das/contracts';
+import { tryOr } from '@das/kernel';
+import { isBasicVariable, isSessionVariable } from '@das/local-workspaces';
+import { readEnvironment, readTimeZone } from '@das/platform/basics';
+import { isEnvironmentName } from '@das/sent-files';
 import type { PlaceOptions } from '../types.js';
 import type { Env } from './discovery.js';
 
@@ -37,7 +41,7 @@ export const resolveIncludes = ({ include = [] }: PlaceOptions, { folder, variab
     ),
   );
 
-/** Returns the values for the option `env`, and the names in it that have no value. */
+/** Returns the values for the option `env`, and the names in its list that have no value. */
 export function selectVariables(
   env: PlaceOptions['env'] = [],
   { variables }: ProcessContext,
@@ -47,6 +51,40 @@ export function selectVariables(
     : Object.entries(env);
   return {
     values: Object.fromEntries(entries.filter((entry): entry is [string, string] => entry[1] !== undefined)),
-    missing: entries.filter(([, value]) => value === undefined).map(([name]) => name),
+    missing: Array.isArray(env) ? entries.filter(([, value]) => value === undefined).map(([name]) => name) : [],
   };
+}
+
+/** Returns whether the option `env` has a name with the value undefined, which withholds that variable on purpose. */
+const isRefused = (env: PlaceOptions['env'], name: string): boolean =>
+  env !== undefined && !Array.isArray(env) && Object.hasOwn(env, name) && Reflect.get(env, name) === undefined;
+
+/** Returns whether a worker lacks a variable of this program only because the option `env` omits it. */
+export function isOmitted(name: string, env: PlaceOptions['env'] = []): boolean {
+  const isNamed = Array.isArray(env) ? env.includes(name) : Object.hasOwn(env, name);
+  return !isNamed && !isBasicVariable(name) && !isSessionVariable(name) && !/^(_|(OLD)?PWD|SHLVL)$/.test(name);
+}
+
+/** Returns the sorted names of such variables, without those that the worker can read from an included environment file. */
+export function listOmitted(options: PlaceOptions, processContext: ProcessContext): string[] {
+  const files = resolveIncludes(options, processContext).filter((path) => isEnvironmentName(basename(path)));
+  const texts = files.map((path) => tryOr(() => readFileSync(path, 'utf8'), '')).join('\n');
+  const inFiles = new Set([...texts.matchAll(/^[ \t]*(?:export )?(\w+) ?[=:]/gm)].map(([, name]) => name));
+  return Object.keys(processContext.variables)
+    .filter((name) => isOmitted(name, options.env) && !inFiles.has(name))
+    .sort();
+}
+
+let ofRuntime: Intl.ResolvedDateTimeFormatOptions | undefined;
+/** The first call loads data for some 20 ms. */
+const askRuntime = () => (ofRuntime ??= new Intl.DateTimeFormat().resolvedOptions());
+
+/** Returns the field `surroundings` of a sandbox job. */
+export function readSurroundings({ env }: PlaceOptions, { variables }: ProcessContext): object {
+  const zone = readTimeZone(variables);
+  // Node.js goes by the name of the zone's file, also if a container has replaced its content.
+  const isUtc = variables['TZ'] === undefined && zone !== 'UTC' && askRuntime().timeZone === 'UTC';
+  const own = process.platform === 'win32' ? toSurroundingVariables(askRuntime()) : { TZ: isUtc ? 'UTC' : zone };
+  const all = Object.entries({ ...variables, ...own });
+  return describeSurroundings(Object.fromEntries(all.filter(([name]) => !isRefused(env, name))));
 }

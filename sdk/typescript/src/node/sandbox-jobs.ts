@@ -5,7 +5,7 @@ import type { Connection } from '../connection.js';
 import { type GeneratedScript, type Launch, isGenerated, isText } from '../launcher.js';
 import { assembleSubmission, createSubmission } from '../submission.js';
 import { type Packing, packCode } from './pack-code.js';
-import { selectVariables } from './process-context.js';
+import { readSurroundings, selectVariables } from './process-context.js';
 import { SandboxCode } from './sandbox-code.js';
 
 /** Submits the sandbox jobs of one client, and keeps the code of its pools. */
@@ -25,7 +25,9 @@ export class SandboxJobs {
     signal: AbortSignal,
   ): Promise<JobView> {
     const { sandbox: _, include = [], env, ...others } = given;
-    const options = { ...others, ...(env && { env: selectVariables(env, packing.processContext).values }) };
+    const { processContext } = packing;
+    const values = env && { env: selectVariables(env, processContext).values };
+    const options = { ...readSurroundings(given, processContext), ...others, ...values };
     // A text can come from a stranger, so its imports select no file of this machine.
     if (isText(code) && include.length > 0)
       throw new TypeError('a text in a sandbox takes its files from its field `files`, not from `include`');
@@ -33,7 +35,7 @@ export class SandboxJobs {
     const known = isGenerated(code) ? this.#kept.get(code) : undefined;
     // Other jobs pack their code each time, so their notes would fill the log of a server.
     const report = (step: string): void => this.connection.note(`the pool ${given.name} ${step}`);
-    const pack = (file: UnlinkedFile) => packCode(code, include, packing, file);
+    const pack = (file: UnlinkedFile) => packCode(code, given, packing, file);
     const own = known ?? new SandboxCode(this.connection, pack, isGenerated(code) ? report : undefined);
     if (isGenerated(code)) this.#kept.set(code, own);
     try {

@@ -9,7 +9,7 @@ import { functionFile, toSubmittedCode } from '../code.js';
 import { WorkspaceError } from '../errors.js';
 import { type Launch, isGenerated, isUrl } from '../launcher.js';
 import { findModuleFile } from './module-file.js';
-import type { ProcessContext } from './process-context.js';
+import { type ProcessContext, listOmitted } from './process-context.js';
 
 interface WorkspaceCode {
   /** The field `code` of the submission. */
@@ -21,7 +21,7 @@ interface WorkspaceCode {
 
 /** A function and a text have no file, so they find their packages from the current folder. @throws TypeError, WorkspaceError. */
 export async function describeWorkspaceCode(
-  code: Launch['code'],
+  { code, options }: Pick<Launch, 'code' | 'options'>,
   processContext: ProcessContext,
 ): Promise<WorkspaceCode> {
   if (isUrl(code)) {
@@ -31,8 +31,9 @@ export async function describeWorkspaceCode(
   }
   if (typeof code === 'object' && !isGenerated(code) && code.files !== undefined)
     throw new TypeError('`files` needs a sandbox; without one, the script reads the files of the current folder');
+  const withheld = isGenerated(code) && options.env !== undefined ? listOmitted(options, processContext) : [];
   const submitted = isGenerated(code)
-    ? { language: 'javascript', filename: functionFile, text: code.createText(code.module?.file ?? '') }
+    ? { language: 'javascript', filename: functionFile, text: code.createText(code.module?.file ?? '', { withheld }) }
     : toSubmittedCode(code);
   return hasTrait(submitted.language, 'runsCommand')
     ? describeCommand(submitted)

@@ -43,7 +43,7 @@ export class WorkspaceJobs {
   ): Promise<StartedJob> {
     if (process.platform !== 'linux') throw new WorkspaceError('this machine does not run Linux');
     const writer = this.#findWriter();
-    const { submitted, manifest } = await describeWorkspaceCode(launch.code, processContext);
+    const { submitted, manifest } = await describeWorkspaceCode(launch, processContext);
     const { cluster, database, user } = await readDefaults();
     const fields = {
       ...manifest,

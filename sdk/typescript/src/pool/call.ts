@@ -1,3 +1,4 @@
+import type { CapturedContext } from './contexts.js';
 import { type TraceHeaders, readTraceHeaders } from './tracing.js';
 import { type EncodedValue, countBytes, encodeValue } from './values.js';
 
@@ -26,6 +27,7 @@ export class Call {
     readonly name: string,
     args: readonly unknown[],
     private readonly onSettled: (call: Call) => void,
+    readonly context?: CapturedContext | undefined,
   ) {
     this.args = encodeValue(args, 'arguments');
     this.bytes = countBytes(this.args);

@@ -24,7 +24,8 @@ const workerApi: WorkerApi = {
   put: jest.fn(),
   object: jest.fn(),
 };
-const runItem = createMap(workerApi, async () => toTarget(functions));
+const facts = { withheld: [], folder: '/', restoresContext: true };
+const runItem = createMap(workerApi, facts, async () => toTarget(functions));
 
 /** An open job, whose items run only when the test calls `run`. */
 class FakeJob {
@@ -40,7 +41,7 @@ class FakeJob {
   }
 
   async failLoad(item: number): Promise<void> {
-    const map = createMap(workerApi, () => Promise.reject(new Error('no database')));
+    const map = createMap(workerApi, facts, () => Promise.reject(new Error('no database')));
     this.send({ item, value: await map(this.items.at(item)!) });
   }
 

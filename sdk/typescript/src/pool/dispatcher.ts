@@ -8,6 +8,7 @@ import type { StartedJob } from '../launcher.js';
 import type { PoolOptions } from '../types.js';
 import { Call } from './call.js';
 import type { Caller } from './caller.js';
+import { captureContext } from './job-values.js';
 import { LoadPauses } from './load-pauses.js';
 import { defaultStartMs, waitForStart } from './pool-start.js';
 import { SendLimit } from './send-limit.js';
@@ -127,7 +128,8 @@ export class Dispatcher implements Caller {
     const { maxQueue = defaultMaxQueue } = this.options;
     if (this.#unsettled.size >= maxQueue) throw new QueueFullError(`${maxQueue} calls (the option maxQueue)`);
     if (this.#bytes >= queueBytesMax) throw new QueueFullError('calls with 1 GiB of arguments');
-    const call = new Call(name, args, (settled) => this.#forget(settled));
+    const context = name === startCallName ? undefined : captureContext();
+    const call = new Call(name, args, (settled) => this.#forget(settled), context);
     this.#unsettled.add(call);
     this.#unsent.add(call);
     this.#bytes += call.bytes;

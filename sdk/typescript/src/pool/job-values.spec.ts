@@ -26,7 +26,8 @@ const das: WorkerApi = {
   put,
   object: jest.fn(),
 };
-const echo = createMap(das, async () => toTarget({ echo: (value: unknown) => value }));
+const facts = { withheld: [], folder: '/', restoresContext: true };
+const echo = createMap(das, facts, async () => toTarget({ echo: (value: unknown) => value }));
 
 /** Sends a value to a worker and back, each time as JSON. */
 async function sendAndReturn(value: unknown): Promise<unknown> {

@@ -1,4 +1,5 @@
 /* Converts the items and results of `Pool.submit`. Plain JSON stays as it is, so that people and other languages can read it. */
+import { type CapturedContext, captureValues } from './contexts.js';
 import { type Envelope, isEnvelope } from './job-format.js';
 import { hasCustomClass } from './prototypes.js';
 import { getTag } from './records.js';
@@ -21,6 +22,13 @@ export function toPlainJson(value: unknown, bytesMax: number): string | undefine
     return undefined;
   }
 }
+
+/** The limit of the cluster for the option `callerContext` (bytes). */
+const contextBytesMax = 4_096;
+
+/** Returns the values of `registerContext`. @throws TypeError if one cannot be sent; the errors of the hooks. */
+export const captureContext = (): CapturedContext | undefined =>
+  captureValues((value) => toPlainJson(value, contextBytesMax));
 
 /** JSON would turn two references to one object into two objects, so no object may occur twice. */
 function isPlain(value: unknown, seen: Set<object>, depth: number): boolean {

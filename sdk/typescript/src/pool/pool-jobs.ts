@@ -7,6 +7,7 @@ import type { PoolSubmitOptions } from '../types.js';
 import type { Submitter } from './caller.js';
 import type { JobContext } from './job-format.js';
 import { encodeItem, storeItems } from './job-items.js';
+import { captureContext } from './job-values.js';
 import { storeObject } from './objects.js';
 
 /** These options are no part of the worker key. With any other, a job could not use the workers of its pool. */
@@ -72,10 +73,16 @@ export class PoolJobs implements Submitter {
     signal: AbortSignal,
   ): Promise<Job> {
     const { connection } = this;
+    const callerContext = captureContext();
     const encoded = await readItems(items, encodeItem, signal);
     const { lines, objects } = await storeItems(encoded, (bytes) => storeObject(connection, bytes, signal));
     const context: JobContext = { poolJob: { name, ...(key && { pool: this.identity }) } };
-    const options = { ...omitUndefined(given), context, ...(objects.length > 0 && { objects }), ...(key && sameInput) };
+    const options = {
+      ...omitUndefined({ ...given, callerContext }),
+      context,
+      ...(objects.length > 0 && { objects }),
+      ...(key && sameInput),
+    };
     const started = await abandonIfAborted(connection, await this.launch({ options, lines, key }, signal), key, signal);
     await started.finish();
     return connection.openJob(started.id, { ...started.facts, isPoolJob: true });

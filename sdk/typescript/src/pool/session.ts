@@ -138,7 +138,7 @@ export class Session {
   #add(entries: ReadonlyArray<readonly [Call, StoredValue]>): void {
     if (entries.length === 0) return;
     const items = entries.map(([call, value]) => {
-      const item: CallItem = { name: call.name, trace: call.trace, ...value };
+      const item: CallItem = { name: call.name, trace: call.trace, context: call.context, ...value };
       this.#items.set(this.#itemCount++, call);
       return { line: JSON.stringify(item), objects: [value.textObject ?? [], value.bytesObject ?? []].flat() };
     });

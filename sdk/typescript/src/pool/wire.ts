@@ -2,6 +2,7 @@
  * The items and results of the sessions of a pool. The client and the worker come from one package, so this format has no versions. Only
  * `StoredValue` must stay readable, because the jobs of job-format.ts contain it.
  */
+import type { CapturedContext } from './contexts.js';
 import type { MaskedSpans } from './secrets.js';
 import type { TraceHeaders } from './tracing.js';
 import type { EncodedValue } from './values.js';
@@ -28,6 +29,7 @@ export interface CallItem extends StoredValue {
   /** The name of the exported function. */
   readonly name: string;
   readonly trace?: TraceHeaders | undefined;
+  readonly context?: CapturedContext | undefined;
 }
 
 /** The result of an item. For the cluster, an exception is an ordinary result. */

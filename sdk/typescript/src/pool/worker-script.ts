@@ -1,6 +1,7 @@
 /* Composes the script that the workers of a pool run. */
 import { prelude, toExpression } from '../code.js';
 import type { GeneratedScript } from '../launcher.js';
+import type { WorkerGaps } from './guards/guard-worker.js';
 
 /** The bundle of ../worker.ts, as a CommonJS module. tools/package/pack-client.mjs defines it. */
 declare const DAS_POOL_WORKER: string;
@@ -16,25 +17,31 @@ export function createWorkerScript(source: PoolSource): GeneratedScript {
     const expression = toExpression(source.function);
     return {
       source: expression,
-      createText: () => compose(`async (__worker) => __worker.toTarget({ default: ${expression} })`),
+      createText: (_, gaps) =>
+        compose(`async (__worker) => __worker.toTarget({ default: ${expression} })`, gaps, false),
     };
   }
   const { file, nestModule } = source;
-  const createText = (path: string): string => {
+  const createText = (path: string, gaps: WorkerGaps): string => {
     const resolved = `require('node:path').resolve(__dirname, ${JSON.stringify(path)})`;
     return nestModule === undefined
-      ? compose(`(worker) => require('das').importModule(${resolved}).then(worker.toTarget)`)
-      : compose(`(worker) => worker.loadProviders(require('das'), ${resolved}, ${JSON.stringify(nestModule)})`);
+      ? compose(`(worker) => require('das').importModule(${resolved}).then(worker.toTarget)`, gaps, true)
+      : compose(
+          `(worker, guards) => worker.loadProviders(require('das'), ${resolved}, ${JSON.stringify(nestModule)}, guards)`,
+          gaps,
+          true,
+        );
   };
   return { module: { file, packages: nestModule === undefined ? [] : ['@nestjs/core', '@nestjs/common'] }, createText };
 }
 
 /** The user's function begins in the first line, so that a stack counts its lines. It sees no name of the bundle. */
-const compose = (load: string): string =>
+const compose = (load: string, gaps: WorkerGaps, restoresContext: boolean): string =>
   `${prelude} const __load = ${load};
 const __worker = ((exports) => {
 ${DAS_POOL_WORKER}
 return exports;
 })({});
-exports.map = __worker.createMap(require('das'), () => __load(__worker));
+const __facts = { ...${JSON.stringify({ ...gaps, restoresContext })}, folder: __dirname };
+exports.map = __worker.createMap(require('das'), __facts, (guards) => __load(__worker, guards));
 `;

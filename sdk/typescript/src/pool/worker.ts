@@ -2,6 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { readEnvironment } from '@das/platform/basics';
 import { isFinal } from '../fail.js';
+import { type CapturedContext, restoreContext } from './contexts.js';
+import { type Guards, type WorkerGaps, guardWorker } from './guards/guard-worker.js';
 import type { Envelope, JobContext } from './job-format.js';
 import { openValue, toPlainJson } from './job-values.js';
 import { type Secrets, maskSecrets, selectSecrets } from './secrets.js';
@@ -26,7 +28,7 @@ export interface WorkerApi {
   /** The number of the attempt, from 1. */
   readonly attempt: number;
   /** It changes from part to part, because the sessions and the jobs of a pool share their workers. */
-  readonly context: SessionContext | JobContext;
+  readonly context: SessionContext | (JobContext & { readonly callerContext?: CapturedContext });
   readonly Fail: new () => Error;
   /** Runs `load` as part of the worker's start. Its failure fails the job if it `isFatal`. Otherwise the worker ends after its first call. */
   startUp(load: () => Promise<Target>, options: { readonly isFatal: boolean }): Promise<Target>;
@@ -35,20 +37,38 @@ export interface WorkerApi {
   object(digest: string): Promise<string>;
 }
 
+/** The facts of a pool's script. */
+export interface ScriptFacts extends WorkerGaps {
+  /** The folder of the script. */
+  readonly folder: string;
+  /** False for a function, which has no place to register a hook. */
+  readonly restoresContext: boolean;
+}
+
 /** Returns the function `map` of the script. `load` runs once, before the first item. */
-export function createMap(das: WorkerApi, load: () => Promise<Target>): (item: unknown) => Promise<unknown> {
+export function createMap(
+  das: WorkerApi,
+  facts: ScriptFacts,
+  load: (guards: Guards) => Promise<Target>,
+): (item: unknown) => Promise<unknown> {
+  const guards = guardWorker(facts, facts.folder);
+  const { differences } = guards;
   // The module can change its variables, but the client has only these values.
   const secrets = selectSecrets(readEnvironment());
   // A session outlives a failed load, because its later calls get a new worker. A job would start one worker for each item.
-  const loading = das.startUp(load, { isFatal: 'poolJob' in das.context });
-  const runner = new ItemRunner(das, loading, secrets);
+  const loading = das.startUp(() => differences.watch(() => load(guards)), { isFatal: 'poolJob' in das.context });
+  const runCode: RunCode = (context, run) =>
+    differences.watch(() => restoreContext(facts.restoresContext ? context : undefined, run));
+  const runner = new ItemRunner(das, loading, secrets, runCode);
   return (item) => {
     const { context } = das;
     return 'poolJob' in context
-      ? runner.runJobItem(item, context.poolJob.name)
+      ? runner.runJobItem(item, context.poolJob.name, context.callerContext)
       : runner.runCall(item as CallItem, context.poolSession.retries);
   };
 }
+
+type RunCode = (context: CapturedContext | undefined, run: () => unknown) => Promise<unknown>;
 
 const callTarget = (target: Target, name: string, args: readonly unknown[]): unknown =>
   name === startCallName ? target.checkProviders?.(args as string[]) : target.call(name, args);
@@ -58,14 +78,15 @@ class ItemRunner {
     private readonly das: WorkerApi,
     private readonly loading: Promise<Target>,
     private readonly secrets: Secrets,
+    private readonly runCode: RunCode,
   ) {}
 
   /** An exception is an ordinary failure of the item. So the cluster decides about a retry, and masks the secrets in it. */
-  async runJobItem(item: unknown, name: string): Promise<unknown> {
+  async runJobItem(item: unknown, name: string, context: CapturedContext | undefined): Promise<unknown> {
     // The module registers the classes of the item.
     const target = await this.loading;
     const argument = await openValue(item, 'item', this.#readObject);
-    const result = await target.call(name, [argument]);
+    const result = await this.runCode(context, () => target.call(name, [argument]));
     if (toPlainJson(result, plainResultBytesMax) !== undefined) return result;
     return { $value: await this.#store(encodeValue(result, 'result')) } satisfies Envelope;
   }
@@ -79,7 +100,8 @@ class ItemRunner {
       const target = await this.loading;
       isOfLoad = false;
       const args = decodeValue(encoded, 'arguments') as unknown[];
-      result = encodeValue(await runInTrace(item.trace, () => callTarget(target, item.name, args)), 'result');
+      const call = () => this.runCode(item.context, () => callTarget(target, item.name, args));
+      result = encodeValue(await runInTrace(item.trace, call), 'result');
     } catch (thrown) {
       // The class `Fail` of a node of 0.3.0 lacks the mark.
       if (this.das.attempt <= retries && !isFinal(thrown) && !(thrown instanceof this.das.Fail)) throw thrown;

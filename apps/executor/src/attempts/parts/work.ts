@@ -25,12 +25,16 @@ interface Inputs {
   readonly endsAfterItem?: boolean | undefined;
 }
 
+/** Returns the value of `das.context`. */
+export const toScriptContext = ({ context, callerContext }: JobSpec['options']): JobSpec['options']['context'] =>
+  callerContext === undefined ? context : { ...context, callerContext };
+
 /** Converts an assignment to work for a worker, including the source of its input. */
 export function toWork(spec: JobSpec, part: Assignment, inputs: Inputs): Work {
   const { store, signal } = inputs;
   const base = {
     job: part.job,
-    context: spec.options.context,
+    context: toScriptContext(spec.options),
     part: part.part,
     // A failed item is retried as a new part, and the attempts of the new part start at 1 again. `tries` counts the earlier parts.
     attempt: part.tries + part.attempt,

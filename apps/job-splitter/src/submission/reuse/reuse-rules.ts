@@ -50,7 +50,10 @@ export const hasFiles = ({ input }: JobSpec): boolean => input.kind === 'blocks'
 function listCauses(spec: JobSpec): Record<string, unknown> {
   const { options, command, params, exactParams } = spec;
   const relevant = Object.entries(options).filter(([name]) => !ignoredOptions.includes(name as keyof StoredOptions));
-  const toFlag = (name: string): string => optionFields.find(({ path }) => path === name)?.flag ?? name;
+  const toFlag = (name: string): string =>
+    name === 'surroundings'
+      ? 'the time zone, the locale or NODE_ENV'
+      : (optionFields.find(({ path }) => path === name)?.flag ?? name);
   return {
     '--sandbox': getMode(spec) === 'sandbox',
     'the code or the included files': pickCode(spec),

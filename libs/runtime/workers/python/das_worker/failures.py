@@ -133,6 +133,10 @@ def hint_of(thrown: BaseException) -> str | None:
         return 'the machine refused the memory, whatever the limit of the job is; request less at once'
     if isinstance(thrown, RecursionError):
         return 'nested too deeply'
+    if type(thrown).__module__ == 'locale' and str(thrown) == 'unsupported locale setting':
+        return (
+            'this node lacks the locale; install it there, or pass another one in the variable LC_ALL, such as C.UTF-8'
+        )
     return explain_map(thrown)
 
 

@@ -19,6 +19,8 @@ export interface PoolOptions extends StartOptions {
 export interface OwnStart extends Partial<Pick<StartOptions, 'runtime' | 'launcher' | 'hasOwnAccount'>> {
   /** Returns whether the starting worker waits for a file of the submitter. */
   readonly isWaiting?: (() => boolean) | undefined;
+  /** Variables that the interpreter reads only at its start. */
+  readonly variables?: StartOptions['variables'];
   /** Replaces the time limit of the start (ms). */
   readonly readyMs?: number;
 }
@@ -85,7 +87,7 @@ export class FreshWorkers {
     const settle = (error?: Error): void => {
       this.#launching.delete(launching);
       // The folders or the interpreter of one job can be the cause, and must not make the node unready.
-      if ((access.folders ?? own.runtime) !== undefined) return;
+      if ((access.folders ?? own.runtime ?? own.variables) !== undefined) return;
       const nowMs = this.options.clock.monotonic();
       const sinceMs = this.failures?.sinceMs ?? nowMs;
       this.failures = error && { sinceMs, forMs: nowMs - sinceMs, error };

@@ -11,7 +11,7 @@ import {
   type WorkerReaper,
   allowForOtherThreads,
 } from '@das/sandbox';
-import type { ProcessLimits, ProcessScheduling } from '@das/contracts';
+import type { ProcessLimits, ProcessScheduling, Variables } from '@das/contracts';
 import type { WorkerStateFile, Runtime } from '../ports/runtime.js';
 import { WorkerStatusQueries } from './worker-status-queries.js';
 import { openStateFile } from '../protocol/state-file.js';
@@ -20,6 +20,8 @@ import { PooledWorker } from './pooled-worker.js';
 export interface StartOptions {
   readonly runtime: Runtime;
   readonly launcher: Launcher;
+  /** Replace those of the runtime. */
+  readonly variables?: Variables | undefined;
   /** @default {@link openStateFile} */
   readonly createStateFile?: typeof openStateFile;
   readonly reaper: Pick<WorkerReaper, 'claim' | 'release' | 'watch' | 'limit' | 'limitHits' | 'spare' | 'end'>;
@@ -72,7 +74,9 @@ async function startAs(
     const place = { folder, mark, limits, ...access, account: uid === null ? undefined : { uid, gid: uid } };
     const stateFile = await createStateFile(place);
     undo.unshift(() => stateFile.close());
-    return { process: await launcher.launch(runtime.createCommand(place), place), place, stateFile };
+    const command = runtime.createCommand(place);
+    const env = { ...command.env, ...options.variables };
+    return { process: await launcher.launch({ ...command, env }, place), place, stateFile };
   } catch (error) {
     await cleanUp(undo, onFault);
     if (uid !== null) reaper.release(uid);

@@ -1,4 +1,4 @@
-import type { Language } from '@das/contracts';
+import type { Language, Variables } from '@das/contracts';
 import { NodeIncompatibleError } from '../ports/errors.js';
 import type { Inspection, ScriptText } from '../ports/script.js';
 import { checkPythonVersion } from '../python/python-runtime.js';
@@ -21,6 +21,8 @@ export interface RuntimePool {
 export interface LanguageBinding extends WorkspaceBinding {
   /** The worker runs a workspace job, locally or remotely, and not a sandbox job. @default false */
   readonly isWorkspaceJob?: boolean;
+  /** Variables that the interpreter of a sandbox must have at its start. The job then gets no worker that was started in advance. */
+  readonly startVariables?: Variables | undefined;
   /** The folder of the job's virtual environment. If it is omitted, the node's own Python is used. */
   readonly venv?: string | undefined;
   /** The version of Python that the job requires, such as `3.11`. */
@@ -66,7 +68,8 @@ export class WorkerPools {
    * @throws also NodeIncompatibleError if this node has no workers for the language, cannot use the environment, or has another
    * version of Python.
    */
-  async acquire({ isWorkspaceJob, venv, python, ...binding }: LanguageBinding): Promise<PooledWorker> {
+  async acquire({ isWorkspaceJob, venv, python, startVariables, ...rest }: LanguageBinding): Promise<PooledWorker> {
+    const binding = startVariables === undefined ? rest : { ...rest, own: { variables: startVariables } };
     const pool = isWorkspaceJob === true ? this.workspacePool : this.#findPool(binding.language);
     const worker = await (venv === undefined ? pool.acquire(binding) : this.#venvs.acquire(venv, binding));
     this.#owners.set(worker, pool);

@@ -40,6 +40,7 @@ export function describeJob(
     uid: user.uid,
     gid: user.gid,
     umask,
+    timeZone: manifest.timeZone,
     limits: Object.fromEntries(Object.entries(limits).map(([name, [soft, hard]]) => [name, [soft, hard]])),
     sharedFolders: listSharedFolders(rules).slice(0, sharedFoldersMax),
     accounts: selectAccounts({ passwd: readAccounts('passwd'), group: readAccounts('group') }, user),

@@ -120,6 +120,8 @@ export interface WorkspaceManifest extends LocalJobRecord {
   readonly modulePath?: readonly string[] | undefined;
   /** The complete environment of the submitter. `selectJobVariables` returns the part that workers get. */
   readonly variables: Variables;
+  /** The effective time zone, as a value of `TZ`. Omitted up to 0.4.0. */
+  readonly timeZone?: string | undefined;
   readonly umask: number;
   readonly limits: ProcessLimits;
   /** Omitted on a machine without /proc. */

@@ -83,6 +83,7 @@ export const manifestSchema = localJobRecordSchema.extend({
   programs: z.array(z.string()).optional(),
   modulePath: z.array(z.string()).optional(),
   variables: z.record(z.string(), z.string()),
+  timeZone: z.string().optional(),
   umask: z.int().min(0).max(0o777),
   limits: z.record(z.string(), z.tuple([limit, limit])),
   attributes: z

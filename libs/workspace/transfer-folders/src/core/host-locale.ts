@@ -2,11 +2,8 @@
  * Decides the locale of items that use the programs of another machine (ADR 30). If only one category names a missing locale, the C
  * library uses `C` for all of them. `sed` and `cut` then take the bytes of a character for characters, and write invalid text.
  */
-import type { Variables } from '@das/contracts';
+import { type Variables, localeVariables } from '@das/contracts';
 
-/** The variables of locale(7) that name a locale. Others, such as `LC_TERMINAL`, only use the prefix to pass through ssh. */
-const namesLocale =
-  /^(LANG|LC_(ALL|ADDRESS|COLLATE|CTYPE|IDENTIFICATION|MEASUREMENT|MESSAGES|MONETARY|NAME|NUMERIC|PAPER|TELEPHONE|TIME))$/;
 /** Every C library has these. An empty value counts as unset. */
 const builtIn = ['', 'C', 'POSIX'];
 /** The first one that the machine has replaces a missing locale. CentOS 7 has only the second. */
@@ -14,11 +11,8 @@ const substitutes = ['C.UTF-8', 'en_US.UTF-8'];
 /** A name without a character set, such as `en_US`, can stand for any of them. */
 const utf8Name = /(^|\.)utf-?8(@|$)/i;
 
-/** Returns whether a variable belongs to the locale. `LANGUAGE` only selects translations, so it needs no installed locale. */
-export const isLocaleVariable = (name: string): boolean => name === 'LANGUAGE' || namesLocale.test(name);
-
 const listSettings = (variables: Variables): [name: string, locale: string][] =>
-  Object.entries(variables).filter(([name, locale]) => namesLocale.test(name) && !builtIn.includes(locale));
+  Object.entries(variables).filter(([name, locale]) => localeVariables.includes(name) && !builtIn.includes(locale));
 
 /** Returns the locales of which {@link fitLocale} must know whether the machine has them. */
 export function listLocales(variables: Variables): string[] {

@@ -2,12 +2,11 @@
  * Decides which variables a host with its own programs gets (ADR 30). A variable for data is never unset there, because a line that
  * empties the folder `$OUT/` would then aim at the root folder of the host. Only `--host-programs` confines such a line (ADR 30).
  */
-import type { Variables } from '@das/contracts';
+import { type Variables, surroundingVariables } from '@das/contracts';
 import type { RemoteSettings } from '@das/contracts/file-protocol';
 import { shellVariables, toFunctionName } from '@das/local-workspaces/core';
 import { contains } from '@das/kernel';
 import { searchPathVariables, findSystemFolder, temporaryFolders } from '@das/private-files/core';
-import { isLocaleVariable } from './host-locale.js';
 import { type OwnDisk, isKnown, isOfHost } from './host-places.js';
 
 /** These variables describe a login or its software, whatever their value is. People use names such as `TMP` or `LD_WINDOW` for data. */
@@ -98,8 +97,10 @@ export function combineWithLogin({ variables, transfer, folder }: RemoteSettings
     !searchPathVariables.includes(name) && contains(transfer?.project ?? folder, variables[name] ?? '');
   const isMoved = (name: string, value: string): boolean =>
     transfer?.movedVariables.includes(name) === true && (value === '' || ofTempFolder.test(name) || isInProject(name));
-  // The locale is the submitter's. An `LC_ALL` of the login would override the submitter's `LANG`.
-  const own = Object.entries(login).filter(([name, value]) => !isMoved(name, value) && !isLocaleVariable(name));
+  // The time zone, the locale and `NODE_ENV` are the submitter's. An `LC_ALL` of the login would override the submitter's `LANG`.
+  const own = Object.entries(login).filter(
+    ([name, value]) => !isMoved(name, value) && !surroundingVariables.includes(name),
+  );
   return Object.fromEntries([...own, ...sent]);
 }
 

@@ -1,32 +1,16 @@
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
 import type { Variables } from '@das/contracts';
-import { type JobId, startLimitMs } from '@das/kernel';
+import { isLocaleInstalled } from '@das/environments';
+import type { JobId } from '@das/kernel';
 import { fitLocale, listLocales } from '@das/transfer-folders';
 import { LRUCache } from 'lru-cache';
 import { createRefusal } from './manifest-checker.js';
 
 /** Far more jobs than have a part on one node at the same time. */
 const jobsMax = 4_096;
-/** The program `locale` of a conda environment could belong to another C library. */
-const systemPath = '/usr/bin:/bin:/run/current-system/sw/bin';
-
-/** Lets the C library load a locale, because it accepts several spellings of a name. @throws Error if no process can start. */
-async function isInstalled(locale: string, { LOCPATH }: Variables): Promise<boolean> {
-  const env = { PATH: systemPath, LC_ALL: locale, LOCPATH };
-  try {
-    const { stderr } = await promisify(execFile)('locale', ['charmap'], { env, cwd: '/', timeout: startLimitMs });
-    return stderr === '';
-  } catch (error) {
-    // musl has no such program, and reads all text as UTF-8.
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return locale === 'C.UTF-8';
-    throw error;
-  }
-}
 
 async function listInstalled(variables: Variables): Promise<string[]> {
   const locales = listLocales(variables);
-  const answers = await Promise.all(locales.map((locale) => isInstalled(locale, variables)));
+  const answers = await Promise.all(locales.map((locale) => isLocaleInstalled(locale, variables['LOCPATH'])));
   return locales.filter((_, at) => answers[at]);
 }
 

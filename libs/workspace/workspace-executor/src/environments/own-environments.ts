@@ -1,7 +1,7 @@
-import { type JobSpec, type ProcessLimits, type Variables, hasTrait } from '@das/contracts';
+import { type JobSpec, type ProcessLimits, type Variables, hasTrait, surroundingVariables } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import type { Env } from '@das/platform';
-import { selectWorkerOptions } from '@das/platform/basics';
+import { hasTimeZone, readTimeZone, selectWorkerOptions } from '@das/platform/basics';
 import { type NodeLimits, createThreadEnvironment, pythonHashSeed } from '@das/sandbox';
 import {
   type WorkspaceManifest,
@@ -11,6 +11,7 @@ import {
   readProcessSettings,
 } from '@das/local-workspaces';
 import { type ExecutorHost, SecretMask, nameMaskedVariables, noMask } from '@das/environments';
+import { createRefusal } from './manifest-checker.js';
 import type { WorkspaceSetup } from './workspace-setup.js';
 
 export interface OwnContext {
@@ -22,7 +23,15 @@ export interface OwnContext {
 /** The environment of a submitter, from the workspace manifest or from the file service. */
 export interface OwnSettings extends Pick<
   WorkspaceManifest,
-  'folder' | 'codeFolder' | 'interpreter' | 'interpreterFlags' | 'modulePath' | 'umask' | 'limits' | 'variables'
+  | 'folder'
+  | 'codeFolder'
+  | 'interpreter'
+  | 'interpreterFlags'
+  | 'modulePath'
+  | 'umask'
+  | 'limits'
+  | 'variables'
+  | 'timeZone'
 > {
   /** The names of the variables whose values are masked in logs. */
   readonly secrets: readonly string[];
@@ -48,19 +57,21 @@ export async function createOwnEnvironment(
   settings: OwnSettings,
 ): Promise<WorkspaceSetup> {
   const { folder, codeFolder, modulePath, umask, interpreter: path } = settings;
+  const masked = settings.secrets.filter((name) => !surroundingVariables.includes(name));
   // A job that an item submits names these two, so that the item lends its slot.
   const variables: Record<string, string> = {
     ...createVariables(settings, spec.options.cpus),
+    ...keepTimeZone(settings),
     DAS_JOB: spec.job,
     DAS_NODE: context.node,
-    ...(spec.command === undefined && nameMaskedVariables(settings.secrets)),
+    ...(spec.command === undefined && nameMaskedVariables(masked)),
   };
   const options = hasTrait(spec.language, 'runsInNode') ? variables['NODE_OPTIONS'] : undefined;
   if (options !== undefined) variables['NODE_OPTIONS'] = selectWorkerOptions(options);
   const interpreter = path === undefined ? undefined : { path, flags: settings.interpreterFlags, folder, variables };
   const lowerLimits = listLowerLimits(settings.limits, nodeSettings.limits);
   if (lowerLimits.length > 0) await noteLowered(context, spec, lowerLimits.join(', '));
-  const secrets = settings.secrets.flatMap((name) => variables[name] ?? []);
+  const secrets = masked.flatMap((name) => variables[name] ?? []);
   return {
     binding: { isWorkspaceJob: true, interpreter },
     script: { umask, workspace: { folder, codeFolder, modulePath, ...(interpreter === undefined && { variables }) } },
@@ -68,6 +79,16 @@ export async function createOwnEnvironment(
     lowerLimits,
     mask: secrets.length === 0 ? noMask : new SecretMask(secrets),
   };
+}
+
+/** The submitter's zone can come from a file of its machine. */
+const keepTimeZone = ({ timeZone, variables }: OwnSettings): Variables =>
+  timeZone === undefined || timeZone === readTimeZone(variables) ? {} : { TZ: timeZone };
+
+/** For a host that uses its own system files. @throws NodeIncompatibleError if it would take the submitter's time zone for UTC. */
+export function checkTimeZone({ timeZone }: Pick<OwnSettings, 'timeZone'>): void {
+  if (timeZone === undefined || hasTimeZone(timeZone)) return;
+  throw createRefusal(`it lacks your time zone ${timeZone}`, 'To use this node, install the package tzdata there');
 }
 
 /** The default of the node is the size of its own disk, which says nothing about the disks of the submitter. */

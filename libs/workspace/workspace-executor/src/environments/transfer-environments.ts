@@ -11,7 +11,7 @@ import type { Environments, WorkspaceSetup } from './workspace-setup.js';
 import { MachineService } from './machine.service.js';
 import { InstalledLocales, formatLocaleNote } from './installed-locales.js';
 import { createRefusal, refuseVariable } from './manifest-checker.js';
-import { createOwnEnvironment } from './own-environments.js';
+import { checkTimeZone, createOwnEnvironment } from './own-environments.js';
 import { WriteConfiner } from './write-confiner.js';
 
 /** No worker of a mount has this revision, so the two kinds never take each other's parts. */
@@ -38,6 +38,7 @@ export class TransferEnvironments implements Environments {
     const variables = combineWithLogin(settings, { HOSTNAME: hostname(), ...login.variables });
     const lacking = settings.transfer?.requiredVariables.find((name) => !variables[name]);
     if (lacking !== undefined) throw refuseVariable(lacking);
+    checkTimeZone(settings);
     const confine = await this.confiner.open(spec, settings);
     const { replaced, substitute } = await this.#locales.fit(spec.job, { ...settings.variables, ...variables });
     await Promise.all([remotePart.announce(), this.#noteDifferences(spec, substitute)]);

@@ -18,7 +18,13 @@ import type { Environments, WorkspaceSetup } from './workspace-setup.js';
 import { MachineService } from './machine.service.js';
 import { inheritAttributes } from './inherit-attributes.js';
 import { InstalledLocales, formatLocaleNote } from './installed-locales.js';
-import { type OwnContext, type OwnSettings, createOwnEnvironment, createVariables } from './own-environments.js';
+import {
+  type OwnContext,
+  type OwnSettings,
+  checkTimeZone,
+  createOwnEnvironment,
+  createVariables,
+} from './own-environments.js';
 import { type CheckedManifest, ManifestChecker, NotSharedError, createRefusal } from './manifest-checker.js';
 import { SharedStorage } from './shared-storage.js';
 import { checkSlurmVariables, supplyTempFolder } from './shared-variables.js';
@@ -67,6 +73,7 @@ export class Workspaces implements Environments {
   /** Another host has its own system programs and locales. @throws NodeIncompatibleError if it lacks the character set of the job. */
   async #fitToSystem({ job }: JobSpec, settings: OwnSettings): Promise<OwnSettings> {
     const { node, note } = this.host;
+    checkTimeZone(settings);
     const { replaced, substitute } = await this.#locales.fit(job, settings.variables);
     await note(job, `shares-${node}`, `${node} shares your files, but uses its own system programs and /tmp`, 'shares');
     if (substitute !== undefined) await note(job, `locale-${node}`, formatLocaleNote(node, substitute), 'locale');

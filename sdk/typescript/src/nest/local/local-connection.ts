@@ -13,7 +13,8 @@ export class LocalConnection extends Connection {
   readonly #ended: JobView[] = [];
   readonly #readers = new Set<Condition>();
 
-  constructor() {
+  /** `sandbox` is the default of that option. */
+  constructor(readonly sandbox?: boolean | undefined) {
     super(['http://localhost'], { discover: false });
   }
 

@@ -3,6 +3,7 @@ import { type Failure, type JobEvent, type JobView, countTolerated, jobDefaults 
 import { type Clock, toIsoString } from '@das/kernel';
 import { createJobError, toSettled } from '../../cluster-job.js';
 import { isFinal } from '../../fail.js';
+import type { CodeFacts } from '../../hints.js';
 import type { JobSource } from '../../job-source.js';
 import type { PoolSubmitOptions, Settled } from '../../types.js';
 import { createProblem, describeFailure, localFields } from './local-replies.js';
@@ -11,6 +12,7 @@ import { createProblem, describeFailure, localFields } from './local-replies.js'
 export interface LocalPlan {
   /** The name of the call, such as `Rows.save`. */
   readonly call: string;
+  readonly facts: CodeFacts;
   /** One function for each item. It resolves with a function that returns a new copy of the result. */
   readonly items: readonly (() => Promise<() => unknown>)[];
   readonly options: Pick<PoolSubmitOptions, 'name' | 'metadata' | 'retries' | 'tolerate'>;
@@ -27,7 +29,7 @@ interface LocalOwner {
 
 /** A job that runs its items one after the other in this process, for a test. It repeats a failed item without a pause. */
 export class LocalJob implements JobSource {
-  readonly facts = {};
+  readonly facts: CodeFacts;
   readonly #outcomes: Outcome[] = [];
   readonly #waiting = new Set<Condition>();
   readonly #createdAt: string;
@@ -38,6 +40,7 @@ export class LocalJob implements JobSource {
     readonly id: string,
     private readonly plan: LocalPlan,
   ) {
+    this.facts = plan.facts;
     this.#createdAt = this.#formatNow();
   }
 

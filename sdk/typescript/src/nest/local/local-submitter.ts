@@ -2,7 +2,9 @@ import { createHash } from 'node:crypto';
 import { readItems } from '../../items.js';
 import type { Job } from '../../job.js';
 import type { Submitter } from '../../pool/caller.js';
+import type { CapturedContext } from '../../pool/contexts.js';
 import { encodeItem } from '../../pool/job-items.js';
+import { captureContext } from '../../pool/job-values.js';
 import { checkSubmission, needsSandboxMessage } from '../../pool/pool-jobs.js';
 import { type EncodedValue, decodeValue, encodeValue } from '../../pool/values.js';
 import type { PoolOptions, PoolSubmitOptions } from '../../types.js';
@@ -22,9 +24,15 @@ export class LocalSubmitter implements Submitter {
     return this.connection.run(given.signal, async ({ signal }) => {
       checkSubmission(call, items, given);
       if (this.pool.sandbox === false) throw new TypeError(needsSandboxMessage);
+      const context = captureContext();
       const copies = await readItems(items, copyItem, signal);
       const options = { ...given, retries: given.retries ?? this.pool.retries };
-      const plan = { call, options, items: copies.map((copy) => () => this.#runItem(call, copy)) };
+      const plan = {
+        call,
+        facts: { isSandboxed: true },
+        options,
+        items: copies.map((copy) => () => this.#runItem(call, copy, context)),
+      };
       const { id } = this.connection.startJob(
         plan,
         given.idempotencyKey,
@@ -38,8 +46,8 @@ export class LocalSubmitter implements Submitter {
     return Promise.resolve();
   }
 
-  async #runItem(call: string, item: EncodedValue): Promise<() => unknown> {
-    const result = await this.caller.runItem(call, item);
+  async #runItem(call: string, item: EncodedValue, context: CapturedContext | undefined): Promise<() => unknown> {
+    const result = await this.caller.runItem(call, item, context);
     return () => decodeValue(result, 'result');
   }
 }

@@ -21,6 +21,7 @@ from das_node.errors import NoPython, Refused, warn
 from .options import merge_options
 from .process_context import ProcessContext
 from .submission import Accepted, Part, attach_bundle, get_trace_headers, is_archive, submit_job
+from .surroundings import describe_surroundings
 
 PYTHON = '%d.%d' % sys.version_info[:2]
 INSTALLED = re.compile(r'(^|/)(node_modules|site-packages)/')
@@ -82,7 +83,7 @@ class Sandbox:
         self, spec: Mapping[str, Any], bundle: Bundle, process_context: ProcessContext | None, trace: Mapping[str, str]
     ) -> Accepted:
         code, parts = attach_bundle(self._connection, bundle)
-        whole = {'python': PYTHON, **merge_options(spec, self._options), 'code': code}
+        whole = {'python': PYTHON, **describe_surroundings(), **merge_options(spec, self._options), 'code': code}
         try:
             return Accepted(submit_job(self._connection, whole, self._find_folder(), parts, trace))
         except Refused as error:
@@ -95,7 +96,7 @@ class Sandbox:
         self, spec: Mapping[str, Any], script: Path, entry: str | None, parts: Sequence[Part], texts: Iterable[str] = ()
     ) -> Accepted:
         code, code_parts = self._attach_script(script, entry)
-        whole = {**self._options, **spec, 'code': code}
+        whole = {**describe_surroundings(), **self._options, **spec, 'code': code}
         return Accepted(
             submit_job(self._connection, whole, self._find_folder(), [*code_parts, *parts], get_trace_headers())
         )

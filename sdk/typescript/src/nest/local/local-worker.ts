@@ -1,0 +1,107 @@
+/* Imitates the limits of a worker in the process of a test, so that the test fails where production would. */
+import { AsyncLocalStorage, AsyncResource } from 'node:async_hooks';
+import { constants } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { sep } from 'node:path';
+import { isOmitted, listOmitted, readProcessContext, selectVariables } from '../../node/process-context.js';
+import { Differences } from '../../pool/guards/differences.js';
+import { guardFileFunction, isWithin, toPath } from '../../pool/guards/files.js';
+import { explainWithheld, guardConfigService, isReadByApplication } from '../../pool/guards/variables.js';
+import type { PoolOptions } from '../../types.js';
+
+/** This file is loaded before any request, so the resource has the context of none. */
+const outside = new AsyncResource('DAS_LOCAL_WORKER');
+const running = new AsyncLocalStorage<LocalWorker>();
+const guarded = new WeakSet<object>();
+
+export class LocalWorker {
+  readonly #differences = new Differences();
+  readonly #withheld: ReadonlySet<string>;
+  /** The variables that the option `env` sets or withholds. */
+  readonly #given: ReadonlyMap<string, string | undefined>;
+  readonly #folder: string;
+
+  constructor(private readonly options: PoolOptions) {
+    const { env, sandbox } = options;
+    const processContext = readProcessContext();
+    const named = Object.keys(processContext.variables).filter((name) => isOmitted(name) && !isOmitted(name, env));
+    const { values } = selectVariables(env, processContext);
+    this.#given = new Map([...named.map((name) => [name, undefined] as const), ...Object.entries(values)]);
+    const isLimited = env !== undefined || sandbox === true;
+    this.#withheld = new Set(isLimited ? listOmitted(options, processContext) : []);
+    this.#folder = processContext.folder;
+    if (isLimited) guardEnvironment();
+    if (sandbox === true) guardWrites();
+  }
+
+  /** Calls `run` without the asynchronous context of its caller. */
+  run<T>(run: () => T): Promise<Awaited<T>> {
+    const watch = () => running.run(this, () => this.#differences.watch(run));
+    // `enterWith` changes the current resource, so each call needs its own.
+    return outside.runInAsyncScope(() => new AsyncResource('DAS_LOCAL_CALL').runInAsyncScope(watch));
+  }
+
+  /** @throws Fail if the option `env` omits the variable. */
+  checkVariable(name: string): void {
+    if (this.#withheld.has(name)) throw this.#differences.create(explainWithheld(name));
+  }
+
+  /** `isOwn` returns whether the application reads the variable, and not a library. */
+  readVariable(name: string, value: unknown, isOwn: () => boolean): unknown {
+    if (this.#withheld.has(name) && isOwn()) this.checkVariable(name);
+    return this.#given.has(name) ? this.#given.get(name) : value;
+  }
+
+  /** Returns whether a sandbox could not write to this absolute path. Test runners keep their caches among the packages. */
+  isReadOnly(path: string): boolean {
+    const { sandbox, write = [] } = this.options;
+    if (sandbox !== true || !isWithin(this.#folder, path) || path.includes(`${sep}node_modules${sep}`)) return false;
+    const temporary = isWithin(tmpdir(), this.#folder) ? [] : [tmpdir()];
+    return ![...write, ...temporary].some((folder) => isWithin(folder, path));
+  }
+}
+
+/** Checks the reads of a `ConfigService`, if this is its class. */
+export function guardIfConfigService(type: unknown): void {
+  if (typeof type !== 'function' || type.name !== 'ConfigService' || guarded.has(type)) return;
+  const prototype = type.prototype as { get(): unknown; getOrThrow?: unknown };
+  if (typeof prototype.getOrThrow !== 'function') return;
+  guarded.add(type);
+  guardConfigService({ ConfigService: { prototype } }, (name) => running.getStore()?.checkVariable(name));
+}
+
+/* oxlint-disable no-restricted-properties -- The guard needs the object itself. */
+function guardEnvironment(): void {
+  if (guarded.has(process.env)) return;
+  function get(target: object, name: string | symbol): unknown {
+    const value: unknown = Reflect.get(target, name);
+    const worker = running.getStore();
+    return worker && typeof name === 'string'
+      ? worker.readVariable(name, value, () => isReadByApplication(get))
+      : value;
+  }
+  // With the proxy as the receiver, Node.js would refuse the assignment.
+  process.env = new Proxy<NodeJS.ProcessEnv>(process.env, {
+    get,
+    set: (target, name, value) => Reflect.set(target, name, value),
+  });
+  guarded.add(process.env);
+}
+
+const opensForWriting = (flags: unknown): boolean =>
+  typeof flags === 'number'
+    ? (flags & (constants.O_WRONLY | constants.O_RDWR)) !== 0
+    : typeof flags === 'string' && /[wa+]/.test(flags);
+
+function guardWrites(): void {
+  if (guarded.has(guardWrites)) return;
+  guarded.add(guardWrites);
+  const targets = { writeFile: 0, appendFile: 0, mkdir: 0, open: 0, rm: 0, unlink: 0, copyFile: 1, rename: 1 };
+  for (const [name, at] of Object.entries(targets))
+    guardFileFunction(name, (args) => {
+      const worker = running.getStore();
+      const path = worker && (name !== 'open' || opensForWriting(args[1])) ? toPath(args[at]) : undefined;
+      if (path === undefined || worker?.isReadOnly(path) !== true) return undefined;
+      return Object.assign(new Error(`EROFS: read-only file system, ${name} '${path}'`), { code: 'EROFS', path });
+    });
+}

@@ -1,0 +1,42 @@
+import { mkdirSync } from 'node:fs';
+import { readEnvironment } from '@das/platform/basics';
+import { Differences } from './differences.js';
+import { guardListings } from './files.js';
+import { type CheckVariable, explainWithheld, guardVariables } from './variables.js';
+
+/** What a worker lacks of its caller. The client writes it into the script of the pool. */
+export interface WorkerGaps {
+  /** The names of the caller's environment variables that the option `env` omits. */
+  readonly withheld: readonly string[];
+  /** Set in a sandbox. `leftOut` has patterns for the modules of the project that were not sent. */
+  readonly sandbox?: { readonly hasFiles: boolean; readonly leftOut: readonly string[] };
+}
+
+export interface Guards {
+  readonly differences: Differences;
+  /** Undefined if no variable is withheld. */
+  readonly checkVariable: CheckVariable | undefined;
+}
+
+/** Must be called before the user's code is loaded. In a sandbox, `folder` stands for the working directory of the caller. */
+export function guardWorker({ withheld, sandbox }: WorkerGaps, folder: string): Guards {
+  const differences = new Differences();
+  // A node can give its own variables to all jobs.
+  const present = readEnvironment();
+  const names = new Set(withheld.filter((name) => present[name] === undefined));
+  const checkVariable: CheckVariable = (name) => {
+    if (names.has(name)) throw differences.create(explainWithheld(name));
+  };
+  if (names.size > 0) guardVariables((name) => names.has(name), checkVariable);
+  if (sandbox !== undefined) enterReadOnlyFolder(sandbox.hasFiles ? folder : undefined);
+  if (sandbox !== undefined && sandbox.leftOut.length > 0)
+    guardListings(folder, sandbox.leftOut, (message) => differences.create(message));
+  return { differences, checkVariable: names.size > 0 ? checkVariable : undefined };
+}
+
+/** A file in a writable working directory would vanish with the worker, although its item has succeeded. */
+function enterReadOnlyFolder(codeFolder: string | undefined): void {
+  const empty = '.das-empty';
+  if (codeFolder === undefined) mkdirSync(empty, { mode: 0o500 });
+  process.chdir(codeFolder ?? empty);
+}
