@@ -158,7 +158,8 @@ def check_namespaces(program: Program) -> None:
 def check_sockets(program: Program, network: bool, namespaces: bool) -> None:
     program.here('socket')
     program.put(LOAD, ARGUMENTS)
-    if namespaces or network:
+    # Without a mount namespace, a path leads to the sockets of the machine, such as Docker's. Landlock does not cover them.
+    if namespaces:
         program.put(EQUAL, socket.AF_UNIX, yes='allowed')
     if network:
         program.put(EQUAL, socket.AF_NETLINK, yes='netlink')
@@ -173,7 +174,7 @@ def check_sockets(program: Program, network: bool, namespaces: bool) -> None:
         program.here('internet')
         check_type(program, (socket.SOCK_STREAM, socket.SOCK_DGRAM))
     program.here('socketpair')
-    if namespaces or network:
+    if namespaces:
         program.put(RETURN, ALLOW)
     else:
         # Denies pairs of datagram sockets. Each socket of such a pair could also send to any named socket of the

@@ -193,6 +193,15 @@ def map(item): return [read(path) for path in ${JSON.stringify(paths)}]
     },
   );
 
+  it('gives a job with the network no Unix socket of the machine under Landlock', async () => {
+    const path = join(createTestFolder(), 'socket');
+    const server = createServer((socket) => socket.destroy()).listen(path);
+    await once(server, 'listening');
+    const text = `import errno, socket\ndef map(item):\n    try: socket.socket(socket.AF_UNIX).connect("${path}")\n    except OSError as fault: return errno.errorcode[fault.errno]\n`;
+    const { launcher } = await open('landlock');
+    expect(await ask(launcher, text, { network: true }).finally(() => server.close())).toBe('EAFNOSUPPORT');
+  });
+
   it.each<[SandboxChoice, string]>([
     ['bwrap', 'ECONNREFUSED'],
     ['landlock', 'EAFNOSUPPORT'],
