@@ -90,7 +90,7 @@ export async function openBundle(
     if (!whole) entry = code.entry;
     const field = code.entry === undefined ? '--include' : 'SCRIPT';
     const named = [cwd, path, ...include.map((name) => resolve(dirname(path), name))];
-    return readBundle(await addPackageFiles(code, { env, named, field, note }), { entry: code.entry, layer });
+    return readBundle(await addPackageFiles(code, { env, named, field }), { entry: code.entry, layer });
   });
   for (const [a, b] of findCaseConflicts(bundle.paths))
     note(`${a} and ${b} are the same file on case-insensitive file systems`);
@@ -174,7 +174,7 @@ export async function withIncludedFiles(
     const isWanted = (path: string): boolean => !isOutside(relative(folder, path)) && isInProject?.(path) === true;
     const graph = await followScript(program?.full, undefined, isWanted);
     const code = placeModules({ ...graph, modules: graph.modules.slice(1) }, folder, files);
-    return addPackageFiles(code, { env, named, note, field: program === undefined ? '--include' : 'SCRIPT' });
+    return addPackageFiles(code, { env, named, field: program === undefined ? '--include' : 'SCRIPT' });
   };
   return { ...(await withFiles(code, await withUsageError('--include', find, '--include'), '--include')), remarks };
 }

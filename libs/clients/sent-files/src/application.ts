@@ -75,7 +75,8 @@ class Project {
   constructor(entry: string, origin: Origin) {
     const folder = dirname(entry);
     this.#root = listAncestors(folder).find((one) => existsSync(join(one, 'package.json'))) ?? folder;
-    this.#isIgnored = readIgnoreRules(this.#root);
+    const findRule = readIgnoreRules(this.#root);
+    this.#isIgnored = (path) => findRule(path) === 'omit';
     this.#isOwn = createProjectTest(entry, origin);
     this.#hasTellingModes = !isOwnerOnly(statSync(entry));
   }

@@ -4,7 +4,7 @@
  * the job gets a module or a package that it does not need, and `checkSentFiles` still applies to it.
  */
 import { readFileSync, statSync } from 'node:fs';
-import { createRequire, isBuiltin } from 'node:module';
+import { createRequire } from 'node:module';
 import { dirname, resolve } from 'node:path';
 import { yieldIfDue } from '@das/bundles';
 import { detectLanguage, hasTrait } from '@das/contracts';
@@ -12,11 +12,8 @@ import { tryOr } from '@das/kernel';
 import { Configuration } from './configuration.js';
 import { isInstalled } from './npm-packages.js';
 import { findPlugAndPlay } from './plug-and-play.js';
+import { listSpecifiers } from './specifiers.js';
 
-const importPattern =
-  /(?:\b(?:from|import)|\b(?:import|require|require\.resolve|meta\.resolve)\s*\()\s*['"`]([^'"`\s]+)['"`]/g;
-/** Lines of comments, and imports that disappear with the types. */
-const skippedPattern = /^[ \t]*(?:\/\/|\* ).*|\b(?:import|export)\s+type\s[\w\s{},*$]+['"][^'"]+['"]/gm;
 const packagePattern = /^(?:@[\w~-][\w.~-]*\/)?[\w~-][\w.~-]*(?=\/|$)/;
 /** The worker tries these endings for the path of an import. */
 const endings = ['', '.ts', '.mts', '.cts', '.js', '.mjs', '.cjs', '.json', '/index.ts', '/index.js'];
@@ -73,11 +70,6 @@ export async function followImports(
 export const needsFiles = ({ modules, packages }: ImportGraph): boolean =>
   modules.length > 1 ||
   packages.some(({ name, by }) => isInstalled(name, dirname(by)) || findPlugAndPlay(name, dirname(by)) !== undefined);
-
-const listSpecifiers = (text: string): string[] =>
-  [...text.replace(skippedPattern, '').matchAll(importPattern)]
-    .map(([, specifier = '']) => specifier)
-    .filter((specifier) => specifier !== 'das' && !isBuiltin(specifier));
 
 /** Returns the paths for which a specifier can stand, without their endings. */
 function listPaths(specifier: string, by: string, configuration: Configuration): string[] {

@@ -37,8 +37,6 @@ interface Sending {
   readonly named: readonly string[];
   /** The option that has selected the files. */
   readonly field: string;
-  /** Receives a message about the private files of each package, which are omitted. */
-  readonly note?: ((text: string) => void) | undefined;
 }
 
 /**
@@ -47,13 +45,13 @@ interface Sending {
  */
 export async function addPackageFiles(
   { root, files, packages }: CodeFiles,
-  { env, named, field, note }: Sending,
+  { env, named, field }: Sending,
 ): Promise<FoundFile[]> {
   const imports = await mapPaced(packages, ({ name, by }) => {
     checkPlugAndPlay(name, dirname(by));
     return { name, by: { path: relative(root, by), full: by } };
   });
-  const packageFiles = await findPackageFiles(imports, { home: followLinks(getUserFolder(env)), note });
+  const packageFiles = await findPackageFiles(imports, { home: followLinks(getUserFolder(env)) });
   const sent = [...packageFiles, ...files];
   const search = { named, packages: new Set(packageFiles.map(({ full }) => full)) };
   await checkSentFiles(

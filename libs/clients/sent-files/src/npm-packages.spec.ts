@@ -78,6 +78,7 @@ describe('the npm packages of a script', () => {
     install('store/b');
     for (const name of ['.env', '.das/token', '.git/config']) write(`store/b/${name}`, 'secret');
     write('store/b/.env.production', 'DB_PASSWORD=hunter2-hunter2');
+    write('store/.dasignore', '.env*');
     mkdirSync(join(root, 'node_modules'));
     symlinkSync(join(root, 'store/a/node_modules/a'), join(root, 'node_modules/a'));
     symlinkSync(join(root, 'store/b'), join(root, 'store/a/node_modules/b'));
@@ -89,11 +90,10 @@ describe('the npm packages of a script', () => {
 
   describe('that are linked from a monorepo', () => {
     const hidden = ['.netrc', 'conf/.ssh/config', 'conf/db.env', 'key.txt', 'own/a.js'];
-    const notes: string[] = [];
 
     async function listSent(): Promise<string[]> {
       const code = placeModules(await followImports(join(root, 'app/job.js')), join(root, 'app'), []);
-      const sending = { env: { HOME: root }, named: [], field: '', note: (text: string) => notes.push(text) };
+      const sending = { env: { HOME: root }, named: [], field: '' };
       const found = await addPackageFiles({ ...code, files: [] }, sending);
       return found.map(({ path }) => path.replace('node_modules/a/', '')).sort();
     }
@@ -112,9 +112,25 @@ describe('the npm packages of a script', () => {
       symlinkSync(join(root, 'repo/a'), join(root, 'node_modules/a'));
     });
 
-    it('lack their private and their ignored files, and a note names them', async () => {
-      expect(await listSent()).toEqual(['.env.example', 'index.js', 'package.json']);
-      expect(notes.at(-1)).toContain('.netrc, conf/.ssh/config, conf/db.env, data/a.csv, dump.sql, …');
+    const decide = (...lines: string[]) => write('repo/a/.dasignore', ['/data', ...lines].join('\n'));
+
+    it('are refused until .dasignore lists their private files', async () => {
+      await expect(listSent()).rejects.toThrow('decision: .netrc, conf/.ssh/config, conf/db.env, key.txt, own/a.js, …');
+      decide(...hidden, 'vars');
+      expect(await listSent()).toEqual(['index.js', 'package.json']);
+    });
+
+    it('send a hidden file only if their code imports it, or if .dasignore says so', async () => {
+      for (const name of ['.dev.vars', '.gitignore', '.built/.more.js', '.built/data.bin']) write(`repo/a/${name}`);
+      write('repo/a/index.js', "require('./.built/main')");
+      write('repo/a/.built/main.js', "require('./.more')");
+      decide(...hidden, 'vars');
+      await expect(listSent()).rejects.toThrow(/decision: \.dev\.vars$/);
+      decide(...hidden, 'vars', '!.dev.vars', '!key.txt');
+      const built = ['.built/.more.js', '.built/data.bin', '.built/main.js'];
+      expect(await listSent()).toEqual([...built, '.dev.vars', 'index.js', 'key.txt', 'package.json']);
+      decide(...hidden, 'vars', '.dev.vars', '!conf/db.env');
+      await expect(listSent()).rejects.toThrow(/decision: conf\/db\.env$/);
     });
   });
 

@@ -4,7 +4,7 @@ import { dirname, join, posix, relative } from 'node:path';
 import { type FoundFile, InvalidBundleError, isOutside, mapPaced } from '@das/bundles';
 import { limits } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
-import { describeWithheld, listPackageFiles } from './package-files.js';
+import { listPackageFiles } from './package-files.js';
 
 /** A package, and the file that imports it. */
 export interface PackageImport {
@@ -16,8 +16,6 @@ export interface PackageImport {
 interface PackageSearch {
   /** The real path of the user's folder. */
   readonly home: string;
-  /** Receives a message about the private files of each package. */
-  readonly note?: ((text: string) => void) | undefined;
 }
 
 /** The packages of a bundle: the real folder on disk for each path in the bundle. */
@@ -29,11 +27,11 @@ export const isInstalled = (name: string, folder: string): boolean => listCandid
 /**
  * Returns the files of imported packages, with their dependencies. A package that is not installed is omitted, because it can be optional.
  * Otherwise the worker reports it.
- * @throws InvalidBundleError; file system errors.
+ * @throws InvalidBundleError; UsageError; file system errors.
  */
 export async function findPackageFiles(
   imports: readonly PackageImport[],
-  { home, note }: PackageSearch,
+  { home }: PackageSearch,
 ): Promise<FoundFile[]> {
   const layout = await placeImports(imports);
   const found: FoundFile[] = [];
@@ -47,11 +45,10 @@ export async function findPackageFiles(
       );
     const isGenerated = posix.basename(path).startsWith('.');
     for (const name of isGenerated ? [] : await listDependencies(real)) await placeDependency(layout, name, path, real);
-    const { sent, withheld } = await listPackageFiles(real);
+    const sent = await listPackageFiles(real);
     for (const name of isGenerated ? [] : await findGenerated(real, sent))
       layout.set(`${findHolder(path)}/${name}`, await realpath(join(findHolder(real), name)));
     for (const file of sent) found.push({ path: `${path}/${file}`, full: `${real}/${file}` });
-    if (withheld.length > 0) note?.(describeWithheld(real, withheld));
   }
   return found;
 }

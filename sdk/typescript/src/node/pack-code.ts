@@ -61,7 +61,7 @@ export async function packCode(
   if (typeof code !== 'string' && !hasFiles) return { fields: { ...fields, text: code.createText('', gaps) } };
   const placed = placeModules(graph, folder, included);
   const named = [folder, ...(module === undefined ? [] : [module]), ...paths];
-  const files = await addPackageFiles(placed, { env: variables, named, field: 'include', note: warn });
+  const files = await addPackageFiles(placed, { env: variables, named, field: 'include' });
   const entry = relative(placed.root, typeof code === 'string' ? code : join(folder, functionFile));
   const texts = typeof code === 'string' ? [] : [code.createText(relative(folder, module ?? folder), gaps)];
   const generated = texts.map((text) => ({ path: entry, executable: false, data: Buffer.from(text) }));
