@@ -13,6 +13,7 @@ from das_node import Cluster, DasWarning, Executor
 from das_node._client.jobs.options import parse_size, to_job_options
 from das_node._client.jobs.sandbox import Sandbox
 from das_node._client.jobs.submission import get_trace_headers
+from das_node._transfer.modules import Project
 
 
 class Submission(ClientTest):
@@ -50,10 +51,34 @@ class Submission(ClientTest):
         (folder / 'link.txt').symlink_to('.env')
         (folder / 'target.txt').write_text('')
         (folder / '.env.local').symlink_to('target.txt')
-        with self.assertWarnsRegex(DasWarning, 'does not get the environment file'):
-            files = Sandbox(None, {}, [folder], ()).get_bundle([]).files
-        self.assertEqual([name for name in files if name.startswith('conf')], ['conf/example.env'])
-        self.assertIn('conf/prod.env', Sandbox(None, {}, [folder / 'prod.env'], ()).get_bundle([]).files)
+        private = [folder / name for name in ('link.txt', 'prod.env', 'prod.env.bak', 'target.txt')]
+        with self.assertRaisesRegex(ValueError, f'would get {", ".join(map(str, private))}, which'):
+            Sandbox(None, {}, [folder], ()).get_bundle([])
+        self.assertIn('conf/prod.env', Sandbox(None, {}, [folder, *private], ()).get_bundle([]).files)
+
+    def test_a_private_file_of_a_package_is_sent_only_if_it_is_named(self):
+        package = self.folder / 'below/shop'
+        package.mkdir()
+        (package / 'prices.py').write_text('TOKEN = os.environ["TOKEN"]')
+        (package / 'model.json').write_text('{"eos_token": "</s>", "password": null}')
+        key = f'KEY = """-----BEGIN PRIVATE KEY-----\n{"A" * 64}"""'
+        for name, text, mode in (
+            ('keys.py', key, 0o644),
+            ('local.py', '', 0o600),
+            ('db.yaml', 'db:\n  password: hunter2', 0o644),
+            ('db.ini', 'url = postgres://ada:hunter2@db', 0o644),
+            ('credentials.json', '{}', 0o644),
+        ):
+            file = package / name
+            file.write_text(text)
+            file.chmod(mode)
+            with self.subTest(name):
+                with self.assertRaisesRegex(ValueError, f'would get {file}, which can contain secrets'):
+                    Sandbox(None, {}, [], [package]).get_bundle([])
+                self.assertIn(f'shop/{name}', Sandbox(None, {}, [file], [package]).get_bundle([]).files)
+                outside = Project([package], lambda files: (b'', dict.fromkeys(files, b''))).get_bundle([]).files
+                self.assertEqual(sorted(n for n in outside if 'shop/' in n), ['shop/model.json', 'shop/prices.py'])
+            file.unlink()
 
     def test_a_missing_variable_causes_a_warning(self):
         with self.assertWarnsRegex(DasWarning, 'env= names UNSET, but'):

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import dis
 import os
-import re
 import sys
 import sysconfig
 import time
@@ -17,9 +16,8 @@ from pathlib import Path
 from types import CodeType, ModuleType
 from typing import Any, Literal, NamedTuple, Union
 
-from das_node.errors import warn
-
 from .bundle import ENTRY, Bundle
+from .private_files import refuse_private, select_environment_files, select_private
 
 Modules = Union[Sequence[Union[ModuleType, str, Path]], Literal['auto']]
 # Gets the files of a project by their names. Returns the text of the entry, and the other files of the bundle.
@@ -28,9 +26,6 @@ Arrange = Callable[[Mapping[str, Path]], tuple[bytes, Mapping[str, bytes]]]
 OWN_PACKAGE = 'das_node'
 # Each `submit` asks for the bundle. After a check of its files, the next one waits this time per file (s).
 CHECK_PAUSE = 20e-6
-COPY_ENDING = re.compile(r'(?<=.)(~|\.(bak|backup|old|orig|save|sw[op]))$')
-ENVIRONMENT_NAME = re.compile(r'^\.env(rc|[-_~.].*)$|\.env$', re.IGNORECASE | re.DOTALL)
-TEMPLATE_NAME = re.compile(r'[-_.](example|sample|template|dist)$|^\.?(example|sample|template)\.env$', re.IGNORECASE)
 
 
 class Cached(NamedTuple):
@@ -44,16 +39,21 @@ class Cached(NamedTuple):
 
 
 class Project:
-    """The modules that a client sends. The unit is a top-level module, or a package with all its Python files."""
+    """The modules that a client sends. The unit is a top-level module, or a package with all its Python files.
 
-    def __init__(self, modules: Modules, arrange: Arrange, list_more: Callable[[], Mapping[str, Path]] = dict) -> None:
+    `list_included` is None outside a sandbox. A private file is then left out, because workers find it on the disk.
+    """
+
+    def __init__(
+        self, modules: Modules, arrange: Arrange, list_included: Callable[[], Mapping[str, Path]] | None = None
+    ) -> None:
         if isinstance(modules, (str, Path)) and modules != 'auto':
             raise TypeError(f"modules must be 'auto' or a list, such as [{modules!r}]")
         self._root = _find_root() if modules else None
         named = [] if modules == 'auto' else modules
         self._named = [path for module in named for path in _locate_named(module)]
         self._arrange = arrange
-        self._list_more = list_more
+        self._list_included = list_included
         self._imported: set[str] = set()
         self._cached: Cached | None = None
         self._trusted_until = 0.0
@@ -83,14 +83,22 @@ class Project:
         return cached.stamps != _stamp(cached.watched)
 
     def _read(self, key: object, described: Mapping[str, bytes]) -> Cached:
-        units, more = self._find_units(), self._list_more()
-        files = {**more, **{name: path for unit in units for name, path in self._list_files(unit)}}
+        units, more = self._find_units(), (self._list_included or dict)()
+        files = {**more, **{name: path for unit in units for name, path in self._select_files(unit, more)}}
         # The time of a folder changes if it gets a new file.
         watched = [*units, *files.values(), *{path.parent for name, path in more.items() if '/' in name}]
         stamps = _stamp(watched)
         entry, contents = self._arrange(files)
         bundle = Bundle({**contents, **described, **_read_own_files(), ENTRY: entry}, ENTRY)
         return Cached(key, watched, stamps, described, bundle)
+
+    def _select_files(self, unit: Path, included: Mapping[str, Path]) -> list[tuple[str, Path]]:
+        files = list(self._list_files(unit))
+        private = set(select_private([path for _, path in files], unit))
+        if self._list_included is None:
+            return [(name, path) for name, path in files if path not in private]
+        refuse_private(private, {*included.values(), *self._named})
+        return files
 
     def _list_files(self, unit: Path) -> Iterable[tuple[str, Path]]:
         """A link can point to any file of the user. So it is followed out of the project only in a named module."""
@@ -117,21 +125,14 @@ class Project:
 def list_files(unit: Path, with_data: bool = False) -> Iterator[tuple[str, Path]]:
     """Yields the files of a module or a folder, each with its path in a bundle.
 
-    Omits hidden files, environment files, caches, and what cannot be read as a file, such as pipes and broken links.
+    Omits hidden files, caches, and what cannot be read as a file, such as pipes and broken links.
     """
     if not unit.is_dir():
         if unit.exists():
             yield unit.name, unit
         return
-    paths = list(_walk_files(unit))
-    # An environment file can be a link to a file with any name.
-    private = {os.path.realpath(path) for path in paths if is_environment_name(path.name)}
-    for path in paths:
-        if path.name[0] == '.' or not (with_data or path.name.endswith('.py')) or not path.is_file():
-            continue
-        if (real := os.path.realpath(path)) in private or is_environment_name(os.path.basename(real)):
-            warn(f'the sandbox does not get the environment file {path}. To send it, name that file in include=')
-        else:
+    for path in _walk_files(unit):
+        if path.name[0] != '.' and (with_data or path.name.endswith('.py')) and path.is_file():
             yield path.relative_to(unit.parent).as_posix(), path
 
 
@@ -144,18 +145,15 @@ def _walk_files(root: Path) -> Iterator[Path]:
             yield from (Path(folder, name) for name in files)
 
 
-def is_environment_name(name: str) -> bool:
-    """Returns whether a file with this name is private, by the same rule as in `das` (ADR 29)."""
-    original = COPY_ENDING.sub('', name)
-    return bool(ENVIRONMENT_NAME.search(original)) and not TEMPLATE_NAME.search(original)
-
-
 def list_included(paths: Sequence[Path], root: Path) -> dict[str, Path]:
     """Returns the files of `include=` by their paths relative to `root`. Raises `ValueError` for a path outside it."""
     for path in paths:
         if not path.is_relative_to(root):
             raise ValueError(f'include= cannot send {path} to a sandbox, because it is outside {root}. Use read=…')
-    return {file.relative_to(root).as_posix(): file for path in paths for _, file in list_files(path, with_data=True)}
+    files = {file.relative_to(root).as_posix(): file for path in paths for _, file in list_files(path, with_data=True)}
+    # Data is not searched, because a false match would stop the job.
+    refuse_private(select_environment_files(files.values()), paths)
+    return files
 
 
 @lru_cache(maxsize=1024)

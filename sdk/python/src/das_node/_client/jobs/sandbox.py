@@ -15,7 +15,8 @@ from typing import Any
 from das_node._client.api.connection import Connection
 from das_node._client.api.models import Node
 from das_node._transfer.bundle import VERSIONS, Bundle, list_versions
-from das_node._transfer.modules import Modules, Project, is_environment_name, list_files, list_included
+from das_node._transfer.modules import Modules, Project, list_files, list_included
+from das_node._transfer.private_files import is_environment_name, refuse_private, select_private
 from das_node.errors import NoPython, Refused, warn
 
 from .options import merge_options
@@ -103,7 +104,7 @@ class Sandbox:
 
     def _attach_script(self, script: Path, entry: str | None) -> tuple[dict[str, str], list[Part]]:
         if script.is_dir():
-            files = {**_list_folder(script), **list_included(self._include, script)}
+            files = {**_list_folder(script, self._include), **list_included(self._include, script)}
         elif not self._include:
             if is_archive(script):
                 _check_archive(script)
@@ -123,7 +124,7 @@ def _describe_versions() -> dict[str, bytes]:
     return {VERSIONS: json.dumps(list_versions()).encode()}
 
 
-def _list_folder(folder: Path) -> dict[str, Path]:
+def _list_folder(folder: Path, include: Sequence[Path]) -> dict[str, Path]:
     """Raises `ValueError` instead of listing a file that `das run` would not send."""
     if os.path.exists(folder / '.dasignore'):
         raise ValueError(f'{folder} has a .dasignore, which only `das run` applies; use that, or pass an archive')
@@ -131,6 +132,7 @@ def _list_folder(folder: Path) -> dict[str, Path]:
     for path in files.values():
         if not path.resolve().is_relative_to(folder.resolve()):
             raise ValueError(f'the link {path} points outside the folder; replace it with a copy, or remove it')
+    refuse_private(select_private(files.values(), folder), include)
     return files
 
 
