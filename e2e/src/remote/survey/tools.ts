@@ -20,6 +20,7 @@ export const toolPrograms: Program[] = [
     title: 'git log and git status',
     command: 'git who {}.txt; git status --short {}.txt',
     prints: /^Ada\nAda\n M b.txt\n$/,
+    expected: 'hint',
     failsOnHost: /not a git repository/,
   },
   {

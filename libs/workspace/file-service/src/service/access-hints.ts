@@ -48,7 +48,9 @@ export class AccessHints {
   }
 
   #findFallback({ kind, path }: Request): FallbackReason | undefined {
-    const { zone, secret, stats } = withWalker((walker) => this.context.inspector.look(walker, path, true));
+    // A refusal of the history names the folder that `--include` must open, which is not private itself.
+    const refused = kind === 'read' && path.endsWith('/.git') ? `${path}/objects/pack` : path;
+    const { zone, secret, stats } = withWalker((walker) => this.context.inspector.look(walker, refused, true));
     const isRefused = kind === 'write' ? zone !== 'work' : zone === 'private' && (stats ?? secret) !== undefined;
     if (!isRefused || zone === 'hidden') return undefined;
     // With the right to write, the part would still fall back, because it locks the database or leaves its journal.

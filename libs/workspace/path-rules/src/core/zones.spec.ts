@@ -137,6 +137,8 @@ const table: [path: string, expected: string, traits?: Partial<PathTraits>][] = 
   ['~/code/app/.t1', 'work', freeIn('~/code/app')],
   ['~/code/app/own', 'work', closedAt('~/code/app/own')],
   ['~/code/app/.git/HEAD', 'readable'],
+  ['~/code/app/.git/objects/pack/a.pack', 'private credential'],
+  ['~/code/app/.git/modules/lib/objects/ab/cdef', 'private credential'],
   ['~/shared/.git/hooks/x', 'readable', freeIn('~/shared/.git/hooks')],
   ['/usr/src/app/a', 'work'],
   ['/opt/out/a', 'work'],

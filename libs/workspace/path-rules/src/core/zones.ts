@@ -62,6 +62,8 @@ export const stagedPrefix = '.das-staged-';
 
 /** `.das` is the home of a cluster. */
 const neverServed = /^\/(proc|sys|dev|run\/(user|secrets|credentials))(\/|$)|\/\.das(\/|$)/;
+/** The history of a repository has every file that was ever committed, with its secrets. The folder `objects` itself only shows a repository. */
+const gitHistory = /^(.*?\/\.git)\/(modules\/.+\/)?(objects|lfs|rr-cache)\/./;
 /** Cargo and uv keep locks in `.package-cache` and `.lock`. */
 const cacheInSoftware =
   /^\/var\/cache\/fontconfig|\/node_modules\/\.(cache|vite|vite-temp|vitest)(\/|$)|\/\.(package-cache(-mutate)?|global-cache|lock)$/;
@@ -90,7 +92,8 @@ export function decideAccess(rules: PathRules, path: string, traits: PathTraits)
   const isOfTool = find('listed') !== undefined || (allowed === 'state' && traits.bytes <= searchedBytesMax);
   const use = zone === 'software' ? zone : findUse(path, isOfTool && !find('cache'));
   const isSecret = (): boolean => traits.isLinkedCredential || isCredential(path, traits, use);
-  const place = find('credential') ?? (traits.kind === 'file' && isSecret() ? path : undefined);
+  const history = zone === 'software' ? undefined : gitHistory.exec(path)?.[1];
+  const place = find('credential') ?? history ?? (traits.kind === 'file' && isSecret() ? path : undefined);
   if (place !== undefined && !contains(place, find('included') ?? '/'))
     return { zone: 'private', secret: { path: place, detail: 'credential' } };
   const isBytecode = `${path}/`.includes('/__pycache__/') && (zone !== 'private' || traits.kind === undefined);

@@ -23,11 +23,11 @@ export class PrivateEntries {
     private readonly isHostResult: (path: string) => boolean,
   ) {}
 
-  /** The mode of the named folder permits nothing, because an item can set it. `--return` is no request to send anything. */
-  findReach(named: string, { isOption, mayChange }: InputWord): Reach {
+  /** The mode of the named folder permits nothing, because an item can set it. `--return` and a pattern choose no file. */
+  findReach(named: string, { isOption, mayChange, names }: InputWord): Reach {
     return {
       named,
-      hasClosed: isOption === true && mayChange !== true,
+      hasClosed: isOption === true && mayChange !== true && names.every((name) => typeof name === 'string'),
       hasSecretNames: hasSecretName(relative(this.folder, named)),
     };
   }

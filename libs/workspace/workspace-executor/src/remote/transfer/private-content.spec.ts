@@ -186,17 +186,22 @@ describe('the transfer options alone', () => {
     expect(await host.run('x')).toBe('2\n');
   });
 
-  it.each(['d', 'd*', 'd/*'])('send a link to a private file that travels anyway: %s', async (input) => {
+  it.each(['d/ow*', 'd*'])('send no file of mode 600 that only the pattern %s reaches', async (input) => {
+    const host = await createHost('true', closed, { when: 'withoutMount', inputs: [input] });
+    await expect(host.run('x')).rejects.toThrow('d/own');
+  });
+
+  it('send a link to a private file that travels anyway', async () => {
     const host = await createHost('cat d/link', `${closed}; ln -s own d/link`, {
       when: 'withoutMount',
-      inputs: [input],
+      inputs: ['d'],
     });
     expect(await host.run('x')).toBe('2\n');
   });
 
-  it.each(['d', 'd*', 'd/*'])('send a link to a folder whose private files travel anyway: %s', async (input) => {
+  it('send a link to a folder whose private files travel anyway', async () => {
     const setup = 'mkdir d/sub; echo 2 >d/sub/own; chmod 600 d/sub/own; ln -s sub d/link';
-    const host = await createHost('cat d/link/own', setup, { when: 'withoutMount', inputs: [input] });
+    const host = await createHost('cat d/link/own', setup, { when: 'withoutMount', inputs: ['d'] });
     expect(await host.run('x')).toBe('2\n');
   });
 });
