@@ -80,3 +80,20 @@ it.each([
 ] as const)('each change of a file appears once if %s is killed %s', (victim, step) =>
   new ReturningJob(site).survive(victim, step),
 );
+
+it.each([
+  [
+    'node-1',
+    'job.mjs',
+    'rate.mjs',
+    'export default 19',
+    "import rate from './rate.mjs'; export const map = () => rate",
+  ],
+  ['lab-2', 'job.py', 'rate.py', 'RATE = 19', 'import rate\ndef map(item): return rate.RATE'],
+])('%s starts no worker for %s with a module that is newer than the job', async (node, script, module, rate, text) => {
+  const { stdout } = await site.terminal.shell(`exec 2>&1; cd "$(mktemp -d ~/rebuild-XXXX)"
+    echo '${rate}' >${module}; echo "${text}" >${script}
+    das node drain ${node}; das run --detach --node ${node} ${script} ::: 1
+    sed -i s/19/7/ ${module}; das node resume ${node}; das results last; das retry last`);
+  expect(stdout).toMatch(new RegExp(`${module} has changed since this job[^]*\\b7\\b`));
+});

@@ -262,6 +262,7 @@ export const remoteSettingsSchema = z.object({
   codeFolder: path.optional(),
   interpreter: z.string().max(4_096).optional(),
   interpreterFlags: z.array(z.string().max(4_096)).max(1_000).optional(),
+  codeAt: z.number().optional(),
   modulePath: z.array(z.string().max(4_096)).max(1_000).optional(),
   uid: z.int().min(0),
   gid: z.int().min(0),

@@ -54,8 +54,11 @@ function recover(run, handle) {
 
 const isRequire = ({ conditions = [] }) => [...conditions].includes('require');
 
-/** `entryUrl` may name no existing file. `provide` returns the result of the hook `load` for a URL that Node.js cannot load itself. */
-export function createHooks(entryUrl, provide) {
+/**
+ * `entryUrl` may name no existing file. `provide` returns the result of the hook `load` for a URL that Node.js cannot load itself.
+ * `onLoad` gets the path of each file.
+ */
+export function createHooks(entryUrl, provide, onLoad) {
   const resolveTo = (url) => ({ url, shortCircuit: true });
   return {
     resolve(specifier, context, next) {
@@ -72,6 +75,7 @@ export function createHooks(entryUrl, provide) {
     },
     load(url, context, next) {
       const path = url.startsWith('file:') ? fileURLToPath(url) : '';
+      if (path !== '') onLoad(path);
       const needsRequire = /\.(?:json|node)$/.test(path) && context.importAttributes?.type === undefined;
       const isOurs = url === dasUrl || url === entryUrl || isTypeScript(path) || needsRequire;
       return isOurs && !isRequire(context) ? provide(url) : next(url, context);
@@ -97,7 +101,7 @@ export function initialize({ entryUrl, port }) {
       waiting.set(requests, { resolve, reject });
       port.postMessage({ id: requests, url });
     });
-  hooks = createHooks(entryUrl, askMainThread);
+  hooks = createHooks(entryUrl, askMainThread, (path) => port.postMessage({ path }));
 }
 
 export const resolve = (specifier, context, next) => hooks.resolve(specifier, context, next);

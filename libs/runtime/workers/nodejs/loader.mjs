@@ -7,7 +7,7 @@ import Module, { createRequire, isBuiltin } from 'node:module';
 import { dirname, isAbsolute } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { compileFunction, constants } from 'node:vm';
-import { MessageChannel } from 'node:worker_threads';
+import { MessageChannel, receiveMessageOnPort } from 'node:worker_threads';
 import { Compiler } from './compiler.mjs';
 import { bridgeKey, hasModuleSyntax, writeDasModule, writeWrapper } from './formats.mjs';
 import { createHooks, dasUrl, findSource, isTypeScript } from './hooks.mjs';
@@ -21,6 +21,10 @@ export class Loader {
   #compiler;
   #hasHooks = false;
   #listeners = [];
+  /** The files that `import` has loaded. */
+  #imported = new Set();
+  /** Handles the messages that the thread of the hooks has already sent. */
+  #drainHooks = () => undefined;
 
   /** `entry`: the `path` and the `text` of the entry file, and the folder `root` above which no tsconfig.json belongs to the job. */
   constructor(entry, das, { channel, linking }) {
@@ -75,6 +79,14 @@ export class Loader {
     return this.require.cache[resolved]?.exports ?? namespace;
   }
 
+  /** Returns the paths of the loaded modules, without the entry file, whose text was submitted. */
+  listLoaded() {
+    this.#drainHooks();
+    return [...new Set([...this.#imported, ...Object.keys(this.require.cache)])].filter(
+      (path) => path !== this.entry.path,
+    );
+  }
+
   /** Must be called after a property of `das` has changed. */
   updateDasExports() {
     for (const update of this.#listeners) update();
@@ -121,16 +133,21 @@ export class Loader {
     if (this.#hasHooks) return;
     this.#hasHooks = true;
     const provide = (url) => ({ format: 'module', source: this.#writeModule(url), shortCircuit: true });
-    if (!needsHookThread) return void Module.registerHooks(createHooks(this.entryUrl, provide));
+    const onLoad = (path) => void this.#imported.add(path);
+    if (!needsHookThread) return void Module.registerHooks(createHooks(this.entryUrl, provide, onLoad));
     const { port1, port2: port } = new MessageChannel();
-    port1.on('message', ({ id, url }) => {
+    const handle = ({ id, url, path }) => {
+      if (path !== undefined) return onLoad(path);
       try {
         port1.postMessage({ id, loaded: provide(url) });
       } catch (thrown) {
         port1.postMessage({ id, thrown });
       }
-    });
-    port1.unref();
+    };
+    port1.on('message', handle).unref();
+    this.#drainHooks = () => {
+      for (let next; (next = receiveMessageOnPort(port1));) handle(next.message);
+    };
     const source = `${this.linking.readSource('hooks')}\n//# sourceURL=das:hooks`;
     const options = { data: { entryUrl: this.entryUrl, port }, transferList: [port] };
     Module.register(`data:text/javascript,${encodeURIComponent(source)}`, options);

@@ -6,6 +6,7 @@ import { Loader } from './loader.mjs';
 import { makeObjects } from './objects.mjs';
 import { findOutputDir } from './output-folder.mjs';
 import { LockError, LockLost, LockTimeout } from './locks.mjs';
+import { checkUnchanged } from './rebuilds.mjs';
 import { Fail, Retry } from './retrying.mjs';
 
 /** The names of the functions that a job can define. */
@@ -53,6 +54,8 @@ export class Script {
   #loader;
   #startUp;
   #functions = new Map();
+  /** @throws Error if the loaded modules are newer than the job. */
+  #checkVersion = () => undefined;
 
   constructor(head, state, sources) {
     this.#state = state;
@@ -75,7 +78,11 @@ export class Script {
    * Node.js caches the error of a module.
    */
   #start(load, { isFatal = false } = {}) {
-    const loading = this.#state.ending.waitForImport(Promise.resolve().then(load));
+    const loading = this.#state.ending.waitForImport(
+      Promise.resolve()
+        .then(load)
+        .then((loaded) => (this.#checkVersion(), loaded)),
+    );
     const settled = loading.catch(() => this.#state.ending.begin());
     this.#startUp = isFatal ? loading : settled;
     return loading;
@@ -89,9 +96,12 @@ export class Script {
     const entry = { path: resolvePath(folder, head.filename), text: head.text, root };
     this.sources.open(folder, entry);
     this.#loader = new Loader(entry, this.das, tools);
+    const codeAt = head.workspace?.codeAt;
+    const folders = [folder, process.cwd()];
+    if (codeAt !== undefined) this.#checkVersion = () => checkUnchanged(this.#loader.listLoaded(), folders, codeAt);
     const exported = await this.#state.ending.waitForImport(this.#loader.loadEntry(codeFolder === undefined));
     for (const name of functionNames) this.#functions.set(name, found(exported, name));
-    await this.#startUp;
+    await (this.#startUp ?? this.#checkVersion());
   }
 
   /** The working directory of a pool is read-only, so its files in HOME are meant to be temporary. */

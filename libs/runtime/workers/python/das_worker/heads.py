@@ -10,9 +10,9 @@ from typing_extensions import NotRequired as Opt
 InspectHead = TypedDict('InspectHead', {'codeFolder': Opt[str], 'filename': str, 'folder': Opt[str],
     'language': Literal['command', 'javascript', 'python'], 'text': str})
 WriteConfinement = TypedDict('WriteConfinement', {'devices': list[str], 'version': int, 'writable': list[str]})
-WorkerWorkspace = TypedDict('WorkerWorkspace', {'codeFolder': Opt[str], 'confinement': Opt[WriteConfinement],
-    'folder': str, 'ignoredSignals': Opt[list[int]], 'isRemote': Opt[bool], 'mayLackPrograms': Opt[bool],
-    'modulePath': Opt[list[str]], 'variables': Opt[dict[str, str]]})
+WorkerWorkspace = TypedDict('WorkerWorkspace', {'codeAt': Opt[int], 'codeFolder': Opt[str],
+    'confinement': Opt[WriteConfinement], 'folder': str, 'ignoredSignals': Opt[list[int]], 'isRemote': Opt[bool],
+    'mayLackPrograms': Opt[bool], 'modulePath': Opt[list[str]], 'variables': Opt[dict[str, str]]})
 Limit = TypedDict('Limit', {'excess': str, 'option': str})
 LimitMessage = TypedDict('LimitMessage', {'hint': str, 'limit': Opt[Limit], 'message': str})
 Total = TypedDict('Total', {'diskBytes': int, 'memoryBytes': int})

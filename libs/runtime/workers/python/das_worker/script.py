@@ -14,7 +14,7 @@ from .channel import Closed
 from .definitions import FUNCTIONS, MAP_ALIAS, find_names, read_source
 from .files import open_files
 from .output_folder import find_output_dir
-from .workspace import avoid_listing_home, enter_folder, find_code_folder
+from .workspace import avoid_listing_home, check_unchanged, enter_folder, find_code_folder
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -51,6 +51,7 @@ class Script:
         self._children = child_imports.ChildImports(head, text, self.module)
         enter_folder(head)
         exec(compile(text, name, 'exec', dont_inherit=True), self.module.__dict__)
+        check_unchanged(head, self.module)
         self.functions = defined_functions(self.module, text, head)
 
     def has(self, name: str) -> bool:

@@ -9,6 +9,7 @@ import signal
 import sys
 from importlib.machinery import FileFinder, ModuleSpec, all_suffixes
 from importlib.util import spec_from_file_location
+from types import ModuleType
 
 from das_sandbox import landlock, native
 
@@ -66,6 +67,39 @@ def confine_writes(head: ScriptHead, own_folders: list[str]) -> None:
 def find_code_folder(head: ScriptHead) -> str | None:
     """Returns the real folder of the script or program, or None if the worker has only a copy."""
     return head.get('workspace', {}).get('codeFolder')
+
+
+def check_unchanged(head: ScriptHead, script: object) -> None:
+    """Raises ImportError if a loaded module of the user is newer than the job, so that earlier workers can run another
+    version. The text of `script` was submitted."""
+    workspace = head.get('workspace')
+    if workspace is None or 'codeAt' not in workspace:
+        return
+    folders = [workspace.get('codeFolder', workspace['folder']), workspace['folder']]
+    for name, module in list(sys.modules.items()):
+        # An attribute of a lazy module would load it.
+        path = object.__getattribute__(module, '__dict__').get('__file__') if isinstance(module, ModuleType) else None
+        is_ours = module is script or name.partition('.')[0] in ('das_worker', 'das_sandbox')
+        if is_ours or not isinstance(path, str) or not is_own_module(path, folders):
+            continue
+        # `codeAt` is rounded down.
+        if os.path.exists(path) and os.stat(path).st_ctime * 1000 >= workspace['codeAt'] + 1:
+            raise ImportError(
+                '%s has changed since this job began, so a new worker would run another version of the code. '
+                'To continue the job with the new version, run das retry' % path
+            )
+
+
+def is_own_module(path: str, folders: list[str]) -> bool:
+    """Libraries write modules into temporary and hidden folders while they load. Package managers touch installed files,
+    by hard links."""
+    if not path.startswith('/') or '-packages/' in path or path.startswith(sys.base_prefix + '/lib'):
+        return False
+    temporary = os.path.join(os.environ.get('TMPDIR') or '/tmp', '')
+    for folder in (os.path.join(folder, '') for folder in folders):
+        if folder != temporary and path.startswith(folder):
+            return '/.' not in path[len(folder) - 1 :]
+    return os.path.dirname(path) in folders or not (path.startswith(temporary) or '/.' in path)
 
 
 def read_first_line(path: str) -> str:

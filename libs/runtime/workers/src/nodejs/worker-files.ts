@@ -35,6 +35,7 @@ const modules = [
   'pairs',
   'prints',
   'programs',
+  'rebuilds',
   'records',
   'retrying',
   'script',

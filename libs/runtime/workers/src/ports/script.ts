@@ -36,6 +36,8 @@ export interface WorkerWorkspace {
   readonly folder: string;
   /** The real folder of the script or program. Omitted for other commands, and for a bundle. */
   readonly codeFolder?: string | undefined;
+  /** The load fails if it has read a module of the user that has changed after this time (ms since 1970). */
+  readonly codeAt?: number | undefined;
   /** Replaces `sys.path`. */
   readonly modulePath?: readonly string[] | undefined;
   /** For a command: its complete environment. A script has got its variables at the start of its interpreter. */

@@ -36,6 +36,7 @@ export function describeJob(
     codeFolder: codeFolder && resolve(codeFolder),
     interpreter,
     interpreterFlags: interpreterFlags && [...interpreterFlags],
+    codeAt: manifest.codeAt,
     modulePath: modulePath && [...modulePath],
     uid: user.uid,
     gid: user.gid,

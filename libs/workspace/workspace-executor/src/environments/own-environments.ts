@@ -25,6 +25,7 @@ export interface OwnSettings extends Pick<
   WorkspaceManifest,
   | 'folder'
   | 'codeFolder'
+  | 'codeAt'
   | 'interpreter'
   | 'interpreterFlags'
   | 'modulePath'
@@ -56,7 +57,7 @@ export async function createOwnEnvironment(
   spec: JobSpec,
   settings: OwnSettings,
 ): Promise<WorkspaceSetup> {
-  const { folder, codeFolder, modulePath, umask, interpreter: path } = settings;
+  const { folder, codeFolder, codeAt, modulePath, umask, interpreter: path } = settings;
   const masked = settings.secrets.filter((name) => !surroundingVariables.includes(name));
   // A job that an item submits names these two, so that the item lends its slot.
   const variables: Record<string, string> = {
@@ -74,7 +75,10 @@ export async function createOwnEnvironment(
   const secrets = masked.flatMap((name) => variables[name] ?? []);
   return {
     binding: { isWorkspaceJob: true, interpreter },
-    script: { umask, workspace: { folder, codeFolder, modulePath, ...(interpreter === undefined && { variables }) } },
+    script: {
+      umask,
+      workspace: { folder, codeFolder, codeAt, modulePath, ...(interpreter === undefined && { variables }) },
+    },
     processLimits: fitProcessLimits({ ...settings.limits, ...limitFiles(spec, context.limits) }, nodeSettings.limits),
     lowerLimits,
     mask: secrets.length === 0 ? noMask : new SecretMask(secrets),
