@@ -23,6 +23,7 @@ export function createMachine(home, core, signal, slots = 1) {
     HOME: home,
     PATH: '/usr/bin:/bin',
     LANG: 'C.UTF-8',
+    DAS_SEND_VARIABLES: 'all',
     DAS_SLOTS: String(slots),
     OMP_NUM_THREADS: '1',
   };

@@ -30,6 +30,9 @@ const clientConfig = z.object({
     topic: 'install',
     isSaved: false,
   }),
+  DAS_SEND_VARIABLES: textSetting(
+    'The decision for each environment variable that has none. `all`: other machines get it. `none`: all items run without it. Default: `das` asks on a terminal, and otherwise keeps the job on your machine.',
+  ).meta({ topic: 'client', isSaved: false }),
   DAS_SSH_FOLDER: textSetting(
     'Folder for the files of `das` on an SSH host. `das` remembers it for the hosts that the command names. Default: a folder in `~/.cache`.',
   ).meta({ topic: 'install', isSaved: false }),

@@ -5,6 +5,10 @@ import {
   sessionVariables,
 } from '../../libs/workspace/local-workspaces/dist/core/environment/session-variables.js';
 import { basicVariables } from '../../libs/workspace/local-workspaces/dist/core/environment/basic-variables.js';
+import {
+  harmlessVariables,
+  secretWords,
+} from '../../libs/workspace/local-workspaces/dist/core/environment/harmless-variables.js';
 import { joinBlocks } from './markdown.mjs';
 
 const formatNames = (names) => `\`${names.replaceAll(' ', '`, `')}\``;
@@ -20,6 +24,10 @@ export const formatVariables = () =>
     '## Basic variables',
     'If a program passes the option `env` to the TypeScript client or to the Python client, its workers get the variables that this option names. Outside a sandbox, they also get the following ones, because processes need them to start and to find their software. Workers on your own machine also keep the [settings](settings.md) of `das`.',
     formatGroups(basicVariables),
+    '## Harmless variables',
+    'The basic variables and the following ones reach other machines without [a decision](remote-execution.md#variables). `*` stands for any text.',
+    formatGroups(harmlessVariables),
+    `A listed variable still needs a decision if its value has a URL with a login, or if its name has one of these words after a \`_\`: ${formatNames(secretWords)}. No variable with the value \`/dev/null\` needs one.`,
     '## Variables of a session',
     '`das retry` and `--resume` [compare your variables](jobs.md#changed-variables) with those of the earlier job. They ignore the [settings](settings.md) of `das` and the following ones, unless the command or `--env` names them. `*` stands for any text.',
     formatGroups(sessionVariables),

@@ -64,6 +64,7 @@ export class Scratch {
       ...env,
       // The tests start the same program as `das up`.
       DAS_NODE_PROGRAM: join(root, 'dist/node.js'),
+      DAS_SEND_VARIABLES: 'all',
       DAS_TEST_RUN: run,
       DAS_TEST_CACHE: join(this.folder, 'cache'),
       TMPDIR: this.#run.temp,

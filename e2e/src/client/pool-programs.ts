@@ -107,7 +107,22 @@ const secrets = `${head}
 Object.assign(process.env, { PASSWORD: 'redis://:pw@cache', WIDTH: '5' });
 const readBoth = () => [process.env.PASSWORD ?? null, process.env.WIDTH ?? null, process.env.MARK ?? null];
 const results = [];
-for (const options of [{}, { env: { WIDTH: '5', PASSWORD: undefined, MARK: undefined } }, { include: ['.env'] }]) results.push(await das.pool(readBoth, { name: 'secrets', ...options }).run());
+for (const options of [{}, { env: { WIDTH: '5', PASSWORD: undefined, MARK: undefined } }]) results.push(await das.pool(readBoth, { name: 'secrets', ...options }).run());
+print(results);`;
+
+const rebuild = `${head}
+const { writeFileSync } = await import('node:fs');
+const results = [];
+for (const [file, start] of [['rate.mjs', 'export default'], ['rate.cjs', 'module.exports =']]) {
+  writeFileSync(file, start + ' 19');
+  writeFileSync('tax.mjs', "import rate from './" + file + "'; export { crash } from './work.js'; export const read = () => rate;");
+  const pool = das.pool(new URL('./tax.mjs', import.meta.url), { concurrency: 1 });
+  results.push(await pool.run('read'));
+  writeFileSync(file, start + ' 7');
+  await settle(pool.run('crash'));
+  results.push(await pool.run('read').catch((error) => error.message));
+  await pool.close();
+}
 print(results);`;
 
 /** Compares the error of a call with the error of the local function, in both kinds of workers. */
@@ -159,6 +174,7 @@ export const poolProject = {
   'piscina.js': piscina,
   'jobs.js': jobs,
   'sandbox.js': sandbox,
+  'rebuild.js': rebuild,
   'secrets.js': secrets,
   'traces.js': traces,
   'faults.js': faults,

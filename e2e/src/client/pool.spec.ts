@@ -98,18 +98,15 @@ describe('the installed TypeScript client', () => {
     });
   });
 
-  it('keeps a job with the variables of a private .env on its own nodes, unless an option grants them', async () => {
-    const all = ['redis://:pw@cache', '5', ' set'];
-    expect((await run('secrets.js')).value).toEqual([all, [null, '5', null], all]);
-    const { jobs } = await running.node(1).call('GET /v1/jobs', {});
-    const ids = jobs.filter(({ name }) => name === 'secrets').map(({ id }) => id);
-    const submissions = await Promise.all(
-      ids.map((job) => running.node(1).call('GET /v1/jobs/{id}/submission', { job })),
-    );
-    expect(submissions.map(({ placement }) => placement)).toEqual([
-      undefined,
-      undefined,
-      { name: ['node-1', 'node-2'] },
+  it('starts no worker with a module that has changed since the pool was opened', async () => {
+    const refusal = (file: string) => expect.stringContaining(`${file} has changed since this job or pool began`);
+    expect((await run('rebuild.js')).value).toEqual([19, refusal('rate.mjs'), 19, refusal('rate.cjs')]);
+  });
+
+  it('gives calls all variables, or only those of the option env', async () => {
+    expect((await run('secrets.js')).value).toEqual([
+      ['redis://:pw@cache', '5', ' set'],
+      [null, '5', null],
     ]);
   });
 

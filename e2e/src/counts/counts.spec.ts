@@ -97,7 +97,6 @@ function countProgram(program: string): ReturnType<typeof countCalls> {
   const { urls, token } = running.cluster;
   const PATH = addDasToPath(running.userFolder!);
   const env = { ...getEnv(), PATH, DAS_URL: urls[0], DAS_TOKEN: token, PYTHONPATH: join(sdk, 'src') };
-  // The environment files of the clone would keep the job on named nodes.
   return countCalls(running, () => runChecked([pythons.debian, '-B', '-c', program], running.userFolder!, env));
 }
 

@@ -57,6 +57,8 @@ function openTerminal(root: string, name: string, options: MachineOptions): Term
     // Takes the place of `pip install`, which needs a registry.
     PYTHONPATH: join(root, 'clone/sdk/python/src'),
     DAS_PG_BIN: process.env['DAS_PG_BIN'],
+    // The terminal has variables that no page mentions.
+    DAS_SEND_VARIABLES: 'all',
     DAS_TEST_RUN: process.env['DAS_TEST_RUN'],
     // The pages need a larger machine than the tests may have.
     DAS_SLOTS: '4',

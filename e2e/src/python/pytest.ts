@@ -80,7 +80,6 @@ export function pythonClusterForTests(python: string, options: TestClusterOption
     HOME: running.userFolder,
     DAS_URL: running.cluster.nodes.flatMap(({ rest }) => rest ?? []).join(','),
     DAS_TOKEN: running.cluster.token,
-    // The clone has environment files, so a program in it must know which nodes are its own.
     DAS_HOME: running.home,
     PYTHONPATH: `${compiled}:${__dirname}`,
     PYTHONDONTWRITEBYTECODE: '1',

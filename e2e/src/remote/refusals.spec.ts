@@ -69,13 +69,14 @@ it('a node deletes a permitted secret with the job, also if its last worker has 
   await until('the node has deleted it', async () => !isOnNode());
 });
 
-it('a remote worker gets no variable with the token, also not in a retry', async () => {
+it('no remote worker runs a job with the token in a variable, also not in a retry', async () => {
   await saveHome(site.terminal, {});
   const line = `exec 2>&1; export KEY=$(eval "$(das env)"; echo "$DAS_TOKEN")
 echo 'echo $1=\${KEY-unset}' > show.sh
 das run --node lab-2 --env KEY sh show.sh ::: a; das retry last --all`;
   const { stdout } = await runOnFreshRemoteNode(site.terminal, {}, line);
-  expect(stdout).toMatch(/(do not get KEY,[^]*a=unset[^]*){2}/);
+  expect(stdout).toMatch(/(has \$KEY, and a token[^]*){2}/);
+  expect(stdout).not.toContain('a=');
 });
 
 it('a remote worker gets a variable of the user with the prefix of das, and runs no command that names a withheld one', async () => {

@@ -72,6 +72,7 @@ export class Machine {
       PATH: ['/home/.bin:/usr/sbin:/usr/bin:/bin', ...(this.options.root ? [] : downloadFolders)].join(':'),
       HOME: home,
       LANG: 'C.UTF-8',
+      DAS_SEND_VARIABLES: 'all',
       DAS_PG_BIN: process.env['DAS_PG_BIN'],
       DAS_TEST_RUN: process.env['DAS_TEST_RUN'],
     };

@@ -1,12 +1,14 @@
 // @tier release
-// What a host learns of the environment variables and files of a program that uses one of the clients.
+// What a host learns of the environment variables and files of a command, and of a program that uses one of the clients.
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { formatShellWords } from '@das/kernel';
 import { needs } from '@das/testing/run';
 import { Project } from '../client/project.js';
 import { writeFiles } from '../support/harness.js';
 import { SshSite } from './site.js';
 
-needs('python');
+needs('python', 'git');
 
 const site = new SshSite({ servers: ['m2'] });
 
@@ -14,6 +16,8 @@ const site = new SshSite({ servers: ['m2'] });
 const secrets = ['zebra-cache', 'zebra-comment', 'zebra-nested', 'zebra-shell'];
 
 const files = {
+  'answer.py': readFileSync(join(__dirname, 'answer.py'), 'utf8'),
+  'look.py': 'import json, os, socket; print(json.dumps([socket.gethostname(), dict(os.environ)]))',
   '.env': 'REDIS_URL=redis://:zebra-cache@cache\n  # the database\nDB=zebra-comment\nWIDTH=5\n',
   'config/production.env': 'NESTED=zebra-nested\n',
   'main.js': `import { connect } from '@das-node/client';
@@ -28,7 +32,8 @@ look = lambda: [socket.gethostname(), dict(environ)]
 print(json.dumps(das_node.Cluster(hosts=hosts, **options).submit(look).result()))`,
 };
 
-const load = 'cd shop; set -a; . ./.env; . config/production.env; FROM_SHELL=zebra-shell; set +a';
+const load =
+  'cd shop; unset DAS_SEND_VARIABLES; set -a; . ./.env; . config/production.env; FROM_SHELL=zebra-shell; set +a';
 const onHost = ['0/:', '1/m2'];
 
 beforeAll(async () => {
@@ -38,41 +43,69 @@ beforeAll(async () => {
   await site.laptop.run('chown -hR ada /home/ada/shop', 'root');
 });
 
-describe.each([
-  ['TypeScript', 'node main.js'],
-  ['Python', 'PYTHONPATH=/home/.clone/sdk/python/src python3 -B main.py'],
-])('the %s client', (_, program) => {
-  async function look(hosts: readonly string[], options: object) {
-    const ended = await site.laptop.shell(`${load}; ${program} '${JSON.stringify([hosts, options])}'`);
-    const [machine, variables] = JSON.parse(ended.stdout || '[]') as [string?, Record<string, string>?];
+type Options = { readonly env?: readonly string[] };
+const toArgument = (hosts: readonly string[], options: Options): string => `'${JSON.stringify([hosts, options])}'`;
+
+describe.each<[string, (hosts: readonly string[], options: Options) => string]>([
+  [
+    'das run',
+    (hosts, { env }) =>
+      `${env ? 'DAS_SEND_VARIABLES=none' : ''} das run ${env ? `--env ${env[0]}` : ''} -S ${hosts.join()} python3 look.py ::: 1`,
+  ],
+  ['the TypeScript client', (...given) => `node main.js ${toArgument(...given)}`],
+  [
+    'the Python client',
+    (...given) => `PYTHONPATH=/home/.clone/sdk/python/src python3 -B main.py ${toArgument(...given)}`,
+  ],
+])('%s', (_, toLine) => {
+  async function look(line: string) {
+    const ended = await site.laptop.shell(`${load}; ${line}`);
+    const found = /^\["(laptop|m2)".*\]/m.exec(ended.stdout)?.[0] ?? '[]';
+    const [machine, variables] = JSON.parse(found) as [string?, Record<string, string>?];
     return { ...ended, machine, variables, seen: secrets.filter((secret) => ended.stdout.includes(secret)) };
   }
+  afterEach(() => site.laptop.run('rm -rf .config/das/variables'));
 
-  it('gives a host only the named and the basic variables', async () => {
-    expect(await look(onHost, { env: ['WIDTH'] })).toMatchObject({
+  it('gives a host only the named and the harmless variables', async () => {
+    expect(await look(toLine(onHost, { env: ['WIDTH'] }))).toMatchObject({
       machine: 'm2',
       variables: { WIDTH: '5', HOME: '/home/ada' },
       seen: [],
     });
   });
 
-  it('keeps a job without `env` on this machine, with one warning', async () => {
-    const { machine, seen, stderr } = await look(['1/m2'], {});
+  it('keeps a job without a decision on this machine, with one message', async () => {
+    const { machine, seen, stderr } = await look(toLine(['1/m2'], {}));
     expect({ machine, seen }).toEqual({ machine: 'laptop', seen: secrets });
-    expect(stderr.match(/other machines do not help.*\['.env', 'config\/production.env'\]/g)).toHaveLength(1);
+    expect(stderr.match(/.*DAS_SEND_VARIABLES=all/g)).toEqual([expect.stringContaining('FROM_SHELL, NESTED')]);
   });
 
-  it('refuses such a job without a local slot', async () => {
-    expect(await look(onHost, { include: ['.env'] })).toMatchObject({
-      code: 1,
-      stderr: expect.stringMatching(/config\/production.env.*no slot[^]*option env/),
-    });
+  it('refuses such a job without a local slot, until the hint is followed', async () => {
+    const { code, stderr } = await look(toLine(onHost, {}));
+    expect(code).not.toBe(0);
+    expect(stderr).toMatch(/FROM_SHELL.*no slot[^]*DAS_SEND_VARIABLES=all/);
+    expect(await look(`DAS_SEND_VARIABLES=all ${toLine(onHost, {})}`)).toMatchObject({ machine: 'm2', seen: secrets });
   });
 
-  it('shares all variables if all environment files are included', async () => {
-    const include = ['.env', 'config/production.env'];
-    expect(await look(onHost, { include })).toMatchObject({ machine: 'm2', seen: secrets });
+  it('asks once on a terminal', async () => {
+    const line = toLine(onHost, {});
+    const decided = { machine: 'm2', variables: { WIDTH: '5' }, seen: ['zebra-shell'] };
+    const asked = `python3 answer.py ${formatShellWords([line])} 'Send which?' 'WIDTH FROM_SHELL DAS_TEST_RUN'`;
+    expect(await look(asked)).toMatchObject(decided);
+    expect(await look(line)).toMatchObject(decided);
   });
+});
+
+it('a host reads the history of Git only if --include names it', async () => {
+  await site.laptop.run(`git init -q old; cd old; echo zebra-old >.env; git add .env
+    git -c user.name=a -c user.email=a@example.org commit -qm add; git rm -q .env`);
+  const line = "cd old; das run -S 0/:,1/m2 'git show HEAD:.env # {}' ::: 1";
+  expect(await site.laptop.shell(line)).toMatchObject({
+    stdout: '',
+    stderr: expect.stringContaining('--include ~/old/.git'),
+  });
+  expect(await site.laptop.run(line.replace('-S', '--include ~/old/.git -S'))).toBe('zebra-old');
+  expect(await site.laptop.run(line.replace('show HEAD:.env', 'rev-parse HEAD'))).toHaveLength(40);
 });
 
 it('das run sends an environment file only if --include names it', async () => {

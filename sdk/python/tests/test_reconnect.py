@@ -57,9 +57,7 @@ def link(cluster, monkeypatch):
     monkeypatch.setattr(connection, 'select_addresses', lambda *args, **kwargs: [])
     with Link(urlsplit(os.environ['DAS_URL'].split(',')[0])) as link:
         threading.Thread(target=link.serve_forever, args=[0.01], daemon=True).start()
-        # Behind the link, no node counts as this machine. Without `env`, the environment files of the clone would
-        # leave the jobs no node.
-        link.cluster = Cluster(f'http://127.0.0.1:{link.server_address[1]}', env={})
+        link.cluster = Cluster(f'http://127.0.0.1:{link.server_address[1]}')
         yield link
         link.cluster._close(abort=True)
         link.shutdown()

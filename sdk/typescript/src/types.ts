@@ -82,7 +82,7 @@ export interface PlaceOptions {
   readonly include?: readonly string[] | undefined;
   /**
    * The only environment variables that the workers get, apart from basic ones such as `PATH`. Pass their names, or an object with values.
-   * Without this option, a sandbox gets none. Other workers get all, so a file such as `.env` in the project keeps them on this machine.
+   * Without this option, a sandbox gets none. Other workers get all, and another machine takes part only after a decision on each one.
    * The code of a pool fails if it reads another variable of this program. The value undefined withholds one on purpose.
    */
   readonly env?: readonly string[] | Readonly<Record<string, string | undefined>> | undefined;

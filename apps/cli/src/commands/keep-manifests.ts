@@ -9,7 +9,6 @@ import { ItemPaths, readSavedIncludes } from '@das/path-rules';
 import {
   type WorkspaceManifest,
   type ManifestRequest,
-  type ProgramFacts,
   ManifestFolder,
   createWorkspaceKey,
   toWorkspaceId,
@@ -19,13 +18,13 @@ import {
 } from '@das/local-workspaces';
 import { endManifest } from '@das/file-service';
 import { CliClient, hasHosts } from '../client/cli-client.js';
-import { listOwnNodes } from '../client/own-cluster.js';
 import type { Context } from '../context.js';
+import { type Decided, decideVariables } from '../modes/decide-variables.js';
 import { findJob } from '../modes/series/abandoned-jobs.js';
 import { LateChangeError, checkLateChanges } from '../modes/series/late-changes.js';
 import { startBackgroundService } from '../modes/serving/background.js';
 import { tidyJobs } from '../modes/tidy.js';
-import { PrivacyCheck, type ProgramJob, type ProgramPlacement, placeLocally } from './program-placement.js';
+import { askProgramUser, readMachines } from '../modes/variable-sources.js';
 import { ClusterClients } from './up/cluster-clients.js';
 
 /** Time after the submission at which the file service of a job starts (ms). A shorter job pays nothing for it. */
@@ -47,12 +46,23 @@ interface Kept {
   work?: Promise<unknown>;
 }
 
+type CreateRequest = Extract<ManifestRequest, { action: 'create' }>;
+
+/** The program submits `staysLocal` with its job, and shows `note` as a warning. A client of 0.4.0 refuses a reply without `nodes`. */
+interface Created {
+  readonly key: string;
+  readonly nodes: null;
+  readonly staysLocal: boolean;
+  readonly note: string | undefined;
+}
+
 /** `das keep-manifests`: writes the workspace manifests of a program, serves the files of its jobs, and cancels them when the program ends. */
 export async function keepManifests(context: Context): Promise<void> {
   const { io, options } = context;
   // The program can be a fork, which has the address of the cluster from a parent that has exited.
   if (options.home !== undefined) new ClusterClients(options.home, await identifySelf()).enter('client');
-  const writer = new ManifestWriter(context);
+  const ended = new AbortController();
+  const writer = new ManifestWriter(context, ended.signal);
   const lines = createInterface({ input: io.stdin });
   // Slurm and systemd signal all processes. The program can survive that, and its end closes the input.
   const removeListener = io.onInterrupt(() => undefined);
@@ -64,6 +74,7 @@ export async function keepManifests(context: Context): Promise<void> {
       .finally(() => answering.delete(answer));
     answering.add(answer);
   }
+  ended.abort();
   await Promise.all(answering);
   await writer.leave();
   removeListener();
@@ -92,9 +103,14 @@ class ManifestWriter {
   #writing: Promise<unknown> = Promise.resolve();
   /** The time of the last check of each folder (ms since 1970). A program that lives on can repeat a refused call. */
   readonly #checkedAt = new Map<string, number>();
-  readonly #privacy = new PrivacyCheck();
+  /** A program can submit many jobs, so a question without an answer is not repeated. */
+  readonly #asked = new Set<string>();
 
-  constructor(private readonly context: Context) {
+  /** `ended` aborts when the program has ended. */
+  constructor(
+    private readonly context: Context,
+    private readonly ended: AbortSignal,
+  ) {
     this.#manifests = new ManifestFolder(context.io.env);
   }
 
@@ -121,13 +137,11 @@ class ManifestWriter {
     kept.paths.addItems(request.items);
   }
 
-  async #create({
-    fields,
-    isSession,
-    startedAt,
-    program,
-  }: Extract<ManifestRequest, { action: 'create' }>): Promise<{ readonly key: string } & ProgramPlacement> {
-    const placement = await this.#place(fields, program);
+  async #create(request: CreateRequest): Promise<Created> {
+    const { fields, isSession, startedAt } = request;
+    // A wrong line among these paths must stop every submission.
+    readSavedIncludes(this.#manifests.home);
+    const { grants, note } = await this.#decide(request);
     const { folder } = fields;
     await checkLateChanges(this.context, folder, this.#checkedAt.get(folder) ?? startedAt).finally(() =>
       this.#checkedAt.set(folder, this.context.clock.now()),
@@ -138,6 +152,9 @@ class ManifestWriter {
     const manifest = {
       ...fields,
       ...inherited,
+      grants,
+      // A session of Python has the texts of its modules.
+      codeAt: fields.codeAt ?? (isSession ? undefined : this.context.clock.now()),
       umask,
       limits,
       timeZone: readTimeZone(fields.variables),
@@ -147,17 +164,20 @@ class ManifestWriter {
     const release = await this.#manifests.create(manifest, this.context.clock);
     const paths = new ItemPaths(manifest, this.#manifests.getGrants(toWorkspaceId(manifest.key)));
     this.#kept.set(manifest.key, { manifest, isSession, paths, release, stop: new AbortController() });
-    return { key: manifest.key, ...placement };
+    return { key: manifest.key, nodes: null, staysLocal: note !== undefined, note };
   }
 
-  async #place(job: ProgramJob, program: ProgramFacts | undefined): Promise<ProgramPlacement> {
-    // A wrong line among these paths must stop every submission.
-    const savedIncludes = readSavedIncludes(this.#manifests.home);
-    const privacy = program && this.#privacy.check(job, program, savedIncludes);
-    if (program === undefined || privacy === undefined) return { nodes: null };
-    const { options, io } = this.context;
-    const client = await this.#createClient();
-    return placeLocally(privacy, program, await listOwnNodes(client.endpoint, options, io), client);
+  #decide({ fields, program }: CreateRequest): Promise<Decided> {
+    return decideVariables(fields, {
+      home: this.#manifests.home,
+      isProgram: true,
+      findMachines: async () => readMachines(this.context, await this.#createClient(), fields.cluster, program),
+      ask: async (question) => {
+        if (this.#asked.has(question)) return undefined;
+        this.#asked.add(question);
+        return askProgramUser(program.pid, this.context.clock, question, this.ended);
+      },
+    });
   }
 
   async #bind(kept: Kept, job: string): Promise<void> {

@@ -1,12 +1,13 @@
 /* Standard input may carry items, so questions use the terminal of the process. */
-import { closeSync, openSync, writeSync } from 'node:fs';
+import { closeSync, constants, openSync, writeSync } from 'node:fs';
 import { Writable } from 'node:stream';
 import { ReadStream } from 'node:tty';
 import { tryOr } from '@das/kernel';
 import { toTerminalText } from '../core/format.js';
 import type { ProcessIo } from '../process-io.js';
 
-export const openTerminal = (): number | undefined => tryOr(() => openSync('/dev/tty', 'r+'), undefined);
+export const openTerminal = (path = '/dev/tty'): number | undefined =>
+  tryOr(() => openSync(path, constants.O_RDWR | constants.O_NOCTTY), undefined);
 
 /**
  * Closes a stream of the terminal and its descriptor, which libuv usually replaces with its own. If one stayed open, Node.js could restore
@@ -41,10 +42,11 @@ export async function askOnTerminal(
   question: string,
   isShown: boolean,
   signal: AbortSignal,
+  path?: string,
 ): Promise<string | undefined> {
   const { createInterface } = await import('node:readline/promises');
-  const reading = openTerminal();
-  const writing = openTerminal();
+  const reading = openTerminal(path);
+  const writing = openTerminal(path);
   if (reading === undefined || writing === undefined) return undefined;
   const print = (output: string | Buffer): void => void tryOr(() => writeSync(writing, Buffer.from(output)), 0);
   const input = new ReadStream(reading);

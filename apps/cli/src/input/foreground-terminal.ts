@@ -31,14 +31,14 @@ const resetSequence = [
 ].join('');
 
 /** Prints lines on the terminal, whatever earlier output has done to it. */
-export const printLegibly = (text: string): void => writeFileSync('/dev/tty', `${resetSequence}${text}\n`);
+export const printLegibly = (text: string, path = '/dev/tty'): void => writeFileSync(path, `${resetSequence}${text}\n`);
 
 /** Linux buffers 4 KiB of input, and further keys wait behind them. */
 const discardedBytesMax = 1024 * 1024;
 
 /** Discards all that the person has typed so far, and returns whether there was anything. Node.js lacks tcflush. */
-export function discardKeys(): boolean {
-  const descriptor = openSync('/dev/tty', constants.O_RDWR | constants.O_NONBLOCK);
+export function discardKeys(path = '/dev/tty'): boolean {
+  const descriptor = openSync(path, constants.O_RDWR | constants.O_NONBLOCK | constants.O_NOCTTY);
   // Only the raw mode releases an unfinished line.
   const input = new ReadStream(descriptor).setRawMode(true);
   const keys = Buffer.alloc(4_096);

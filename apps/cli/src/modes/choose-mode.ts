@@ -74,7 +74,7 @@ export async function inheritMode(
       hint: `run das retry ${job.id} where the job was submitted, or submit a new job with das run`,
     });
   if (earlier.folder !== io.cwd) context.note(`the retry runs in ${earlier.folder}, as the old job did`);
-  return createWorkspaceMode(context, plan, await readDefaults(client), { ...earlier, id: job.workspace });
+  return createWorkspaceMode(context, plan, await readDefaults(client), { ...earlier, id: job.workspace }, job);
 }
 
 /** @throws UsageError for `--host-programs`. */
@@ -97,6 +97,7 @@ const createWorkspaceMode = (
   plan: ModePlan,
   { cluster, database, user }: ClusterAccount,
   earlier?: ManifestSource['earlier'],
+  earlierChoice?: ManifestSource['earlierChoice'],
 ): JobMode =>
   new WorkspaceMode(
     {
@@ -110,6 +111,7 @@ const createWorkspaceMode = (
       acceptsChanges: plan.yes,
       acceptsDoubts: plan.inDoubt,
       earlier,
+      earlierChoice,
     },
     options,
     note,

@@ -1,9 +1,17 @@
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { decodeExactly, decodeSource } from '@das/bundles';
-import { type CommandSpec, type Language, type Variables, withUnixLines, hasTrait, runtimes } from '@das/contracts';
+import {
+  type CommandSpec,
+  type Language,
+  type NodeChoice,
+  type Variables,
+  withUnixLines,
+  hasTrait,
+  runtimes,
+} from '@das/contracts';
 import { toPlainJson } from '@das/input';
-import { findShellProgram, getUserFolder, readTimeZone } from '@das/platform/basics';
+import { SystemClock, findShellProgram, getUserFolder, readTimeZone } from '@das/platform/basics';
 import {
   type ClusterAccount,
   type LocalJobRecord,
@@ -39,6 +47,8 @@ export interface ManifestSource extends ClusterAccount {
   readonly acceptsDoubts?: boolean | undefined;
   /** For a resubmission: the note of the old job. Nothing in a manifest comes from the cluster, which could otherwise choose what runs. */
   readonly earlier?: (LocalJobRecord & { readonly id: string }) | undefined;
+  /** For a resubmission: the options of the old job that select its nodes. */
+  readonly earlierChoice?: NodeChoice | undefined;
 }
 
 /** Describes a job and the environment of this process, under a new key. `included` comes from {@link expandIncludes}. @throws UsageError. */
@@ -77,6 +87,7 @@ export async function createManifest(
     place: await readMachineFingerprint(folder).catch(({ code }: NodeJS.ErrnoException) => {
       throw new UsageError(`the folder of the job, ${folder}, cannot be opened (${code})`, {});
     }),
+    codeAt: new SystemClock().now(),
     interpreter: findInterpreter(code.language, folder, variables),
     variables,
     timeZone: readTimeZone(variables),

@@ -49,6 +49,7 @@ import { startBackgroundService } from './serving/background.js';
 import { ForegroundService } from './serving/foreground.js';
 import type { ServedJob } from './serving/served-job.js';
 import { tidyJobs } from './tidy.js';
+import { decideCommandVariables } from './variable-sources.js';
 
 /** Leaves the files and the variables of a job on this machine, and writes the workspace manifest with which its nodes run the job (ADR 25). */
 export class WorkspaceMode implements JobMode {
@@ -105,11 +106,14 @@ export class WorkspaceMode implements JobMode {
   async submit(client: ClusterClient, given: Draft, submission: Submission): Promise<JobView> {
     const draft = await drainPipe(given, submission.signal);
     const included = await expandIncludes(this.source);
-    const manifest = await createManifest(draft, this.source, included);
-    for (const text of describeMissingIncludes(included, this.source.io)) this.note(text);
-    const mayRunRemotely = await isTrusted({ io: this.source.io, options: this.options }, client, manifest.cluster);
-    const id = toWorkspaceId(manifest.key);
     const { signal } = submission;
+    const caller = { io: this.source.io, options: this.options, client, signal };
+    const { manifest, note } = await createManifest(draft, this.source, included)
+      .then((created) => decideCommandVariables(created, caller, draft.spec, this.source.earlierChoice))
+      .catch((thrown: unknown) => (draft.close?.(), Promise.reject(thrown as Error)));
+    for (const text of describeMissingIncludes(included, this.source.io).concat(note ?? [])) this.note(text);
+    const mayRunRemotely = await isTrusted(caller, client, manifest.cluster);
+    const id = toWorkspaceId(manifest.key);
     this.#key = manifest.key;
     this.#joblog = draft.joblog;
     let isSent = false;
@@ -122,8 +126,11 @@ export class WorkspaceMode implements JobMode {
       const ownNodes: string[] =
         client instanceof CliClient ? await listOwnNodes(client.endpoint, this.options, this.source.io) : [];
       const hostPrograms = manifest.transfer && { when: manifest.transfer.when, arch: process.arch };
-      const isUntrusted = mayRunRemotely ? undefined : true;
-      const spec = { ...draft.spec, ...joined?.fields, origin, ownNodes, isUntrusted, hostPrograms };
+      const reach = {
+        isUntrusted: mayRunRemotely ? undefined : true,
+        staysLocal: note === undefined ? undefined : true,
+      };
+      const spec = { ...draft.spec, ...joined?.fields, origin, ownNodes, ...reach, hostPrograms };
       const job = await this.#send(client, { ...draft, spec }, { signal, onSent });
       const announcedHosts = listWantedHosts(job).filter((name) => !ownNodes.includes(name));
       const bound = { ...manifest, job: job.id, series: joined?.place };

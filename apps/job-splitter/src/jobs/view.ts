@@ -24,6 +24,7 @@ export function toJobView(record: JobRecord, counts: JobCounts | undefined): Job
     owner: spec.owner,
     folder: spec.options.origin?.folder,
     ...(spec.workspace && { workspace: spec.workspace.id }),
+    ...(spec.workspace?.staysLocal === true && { staysLocal: true }),
     ...(spec.retry === undefined ? {} : { retryOf: spec.retry.of }),
     ...(spec.options.reuse && { reused: { of: spec.options.reuse, items: record.kept ?? 0 } }),
     ...(record.kept && { keptItems: record.kept }),

@@ -73,8 +73,8 @@ export class SubmissionValidatorService {
 }
 
 function addWorkspace(submission: CheckedSubmission, id: string | undefined): CheckedSubmission {
-  const { ownNodes, isUntrusted } = submission;
-  return id === undefined ? submission : { ...submission, workspace: { id, ownNodes, isUntrusted } };
+  const { ownNodes, isUntrusted, staysLocal } = submission;
+  return id === undefined ? submission : { ...submission, workspace: { id, ownNodes, isUntrusted, staysLocal } };
 }
 
 /** Returns the objects that a submission names, except for its input files. */

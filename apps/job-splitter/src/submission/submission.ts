@@ -204,7 +204,14 @@ export function planJob(
   buckets: number,
   earlier?: JobSpec,
 ): JobPlan {
-  const { ownNodes: _nodes, series: _series, isUntrusted: _trust, workspace, ...others } = submission;
+  const {
+    ownNodes: _nodes,
+    series: _series,
+    isUntrusted: _trust,
+    staysLocal: _local,
+    workspace,
+    ...others
+  } = submission;
   const { code, command, input: _, params: __, envFrom: _job, hostPrograms: _programs, ...rest } = others;
   const { requiresMap, idempotencyScope: _scope, workspaceName: _name, ...given } = rest;
   if (requiresMap === true) checkMap(defined, code);

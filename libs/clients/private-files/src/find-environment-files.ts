@@ -1,4 +1,4 @@
-/* Finds the environment files from which a program can have loaded its variables (ADR 29). All functions throw file system errors. */
+/* Finds environment files, whose links and targets are private too (ADR 29). All functions throw file system errors. */
 import { type Dirent, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { decodeExactly, encodeExactly } from '@das/bundles';
@@ -7,9 +7,6 @@ import { isEnvironmentName } from './core/environment-files.js';
 import { temporaryFolders } from './core/system-folders.js';
 import { resolveLinks } from './resolve-links.js';
 import { tryRead } from './try-read.js';
-
-/** The search of a project gives up after this number of files and folders, so that it delays the first call by less than a second. */
-export const searchedNamesMax = 250_000;
 
 /** These folders contain installed packages or the history of the project, and not its settings. */
 const unsearchedFolders = new Set(['node_modules', 'site-packages', '__pycache__', '.git', '.hg', '.svn']);
@@ -60,7 +57,7 @@ export function listNearEnvironmentFiles(folder: string, home: string): string[]
  * Returns the environment files in all folders of a project, or undefined if it has more than `namesMax` files and folders. It follows links,
  * because deployments keep their settings outside each release, as with `config -> ../shared`.
  */
-export function searchEnvironmentFiles(project: string, namesMax = searchedNamesMax): string[] | undefined {
+export function searchEnvironmentFiles(project: string, namesMax: number): string[] | undefined {
   const folders = new Set([project]);
   const found: string[] = [];
   let names = 0;

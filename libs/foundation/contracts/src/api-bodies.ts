@@ -28,7 +28,7 @@ import { resourceLimitsSchema } from './values/resources.js';
 import { memberStateSchema } from './membership.js';
 import { defineNodeOperation } from './operation.js';
 import { waitingSchema } from './values/waiting.js';
-import { hostProgramsSchema, isUntrustedSchema, ownNodesSchema } from './access/workspace.js';
+import { hostProgramsSchema, isUntrustedSchema, ownNodesSchema, staysLocalSchema } from './access/workspace.js';
 import { seriesSchema } from './access/series.js';
 import { cgroupLimitsSchema, sandboxSchema, sandboxWarningSchema, weakSandboxesSchema } from './values/sandbox.js';
 import { annotationsSchema } from './values/annotations.js';
@@ -116,6 +116,7 @@ export const submissionSchema = z
     ownNodes: ownNodesSchema,
     series: seriesSchema.optional(),
     isUntrusted: isUntrustedSchema,
+    staysLocal: staysLocalSchema,
     hostPrograms: hostProgramsSchema.optional(),
     requiresMap: z.boolean().optional().describe('refuse a script without map, even if it defines main'),
     idempotencyScope: z
@@ -151,6 +152,7 @@ export const jobViewSchema = z.object({
   workspace: digestSchema
     .optional()
     .describe('ID of the workspace, if the job runs in the environment of its submitter; omitted for a sandbox job'),
+  staysLocal: staysLocalSchema,
   retryOf: jobIdSchema.optional().describe('ended job that this job continues'),
   reused: z
     .object({ of: z.string().describe('the earlier job'), items: z.int() })

@@ -4,6 +4,16 @@ export { listCommandWords, splitShellWords } from './core/command-words.js';
 export { type Continuation, type Difference, compareEnvironments } from './core/environment/environment.js';
 export { isBasicVariable } from './core/environment/basic-variables.js';
 export { isNotedVariable, isSessionVariable } from './core/environment/session-variables.js';
+export {
+  type PrivateVariables,
+  type VariableDecision,
+  type VariableDecisions,
+  type VariableJob,
+  findPrivateVariables,
+  formatDecisions,
+  parseDecisions,
+  parseVariableAnswer,
+} from './core/environment/variable-decisions.js';
 export { type InputFile, type Intent, findChangedInputs, findInDoubt, findUnflushed } from './core/intents.js';
 export { compareMachineFingerprints } from './core/machine-fingerprint.js';
 export {
@@ -41,6 +51,7 @@ export {
 } from './core/series.js';
 export {
   combineVariables,
+  explainPrivateVariables,
   explainWithheld,
   isLocalVariable,
   selectJobVariables,

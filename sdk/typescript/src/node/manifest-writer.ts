@@ -12,8 +12,8 @@ import type { Warn } from './warnings.js';
 interface Message extends Annotated {
   readonly number?: number;
   readonly key?: string;
-  /** The only nodes that may run a new job, or null for all nodes. */
-  readonly nodes?: readonly string[] | null;
+  /** Whether the variables of a new job keep it on this machine. `note` gives the reason. */
+  readonly staysLocal?: boolean;
   readonly note?: string;
   readonly error?: string;
   readonly hint?: string;

@@ -1,9 +1,9 @@
-import { existsSync, readFileSync } from 'node:fs';
-import { basename, dirname, isAbsolute, resolve } from 'node:path';
+import { readFileSync } from 'node:fs';
+import { basename, resolve } from 'node:path';
 import { describeSurroundings, toSurroundingVariables } from '@das/contracts';
 import { tryOr } from '@das/kernel';
 import { isBasicVariable, isSessionVariable } from '@das/local-workspaces';
-import { readEnvironment, readTimeZone } from '@das/platform/basics';
+import { SystemClock, readEnvironment, readTimeZone } from '@das/platform/basics';
 import { isEnvironmentName } from '@das/sent-files';
 import type { PlaceOptions } from '../types.js';
 import type { Env } from './discovery.js';
@@ -12,25 +12,15 @@ import type { Env } from './discovery.js';
 export interface ProcessContext {
   readonly folder: string;
   readonly variables: Env;
+  /** Ms since 1970. */
+  readonly readAt: number;
 }
 
-export const readProcessContext = (): ProcessContext => ({ folder: process.cwd(), variables: readEnvironment() });
-
-/** Node.js has resolved the paths of `--env-file` against the first working directory. */
-const firstFolder = process.cwd();
-
-/** Returns the folder of the main script, and the files that `node --env-file` has loaded. */
-export function readProgramSources(): { readonly folder: string | undefined; readonly environmentFiles: string[] } {
-  const script = process.argv[1] ?? '';
-  const flags = [...process.execArgv.join('\0').matchAll(/(?:^|\0)--env[-_]file([-_]if[-_]exists)?[=\0]([^\0]+)/g)];
-  const loaded = flags.filter(
-    ([, ifExists, path = '']) => ifExists === undefined || existsSync(resolve(firstFolder, path)),
-  );
-  return {
-    folder: isAbsolute(script) ? dirname(script) : undefined,
-    environmentFiles: loaded.map(([, , path = '']) => resolve(firstFolder, path)),
-  };
-}
+export const readProcessContext = (): ProcessContext => ({
+  folder: process.cwd(),
+  variables: readEnvironment(),
+  readAt: new SystemClock().now(),
+});
 
 /** Returns the absolute paths for the option `include`. The hints of the cluster write the home folder as `~`. */
 export const resolveIncludes = ({ include = [] }: PlaceOptions, { folder, variables }: ProcessContext): string[] =>

@@ -9,7 +9,7 @@ import { type Grant, type Launch, type StartedJob, describeCode, toStartedJob } 
 import { assembleSubmission } from '../submission.js';
 import type { Env } from './discovery.js';
 import { ManifestWriter } from './manifest-writer.js';
-import { type ProcessContext, readProgramSources, resolveIncludes, selectVariables } from './process-context.js';
+import { type ProcessContext, resolveIncludes, selectVariables } from './process-context.js';
 import { describeWorkspaceCode } from './workspace-code.js';
 import type { Warn } from './warnings.js';
 
@@ -53,14 +53,19 @@ export class WorkspaceJobs {
       user,
     };
     const request = { fields, isSession: launch.lifetime === 'session', program: describeProgram(launch) };
-    const { key = '', nodes, note } = await writer.ask({ action: 'create', ...request });
+    const { key = '', staysLocal, note } = await writer.ask({ action: 'create', ...request });
     if (note !== undefined) this.warn(note);
     const headers = { [workspaceKeyHeader]: key };
     const grant = (given: Grant) => grantPaths(writer, key, given);
     try {
       // An older `das` would send all variables to other machines.
-      if (nodes === undefined) throw new WorkspaceError('the command `das` is older than this client', 'update `das`');
-      const spec = { ...this.#describeJob(launch, nodes), ...nameWorkspace(launch, processContext) };
+      if (staysLocal === undefined)
+        throw new WorkspaceError('the command `das` is older than this client', 'update `das`');
+      const spec = {
+        ...this.#describeJob(launch),
+        ...(staysLocal && { staysLocal }),
+        ...nameWorkspace(launch, processContext),
+      };
       const body = launch.retryOf === undefined ? assembleSubmission(spec, { fields: submitted }, launch.lines) : spec;
       await grant({ items: launch.lines ?? [] });
       const { id, workspace } = await submit(body, headers);
@@ -81,15 +86,14 @@ export class WorkspaceJobs {
     await this.#writer?.close();
   }
 
-  /** Returns the fields of the submission. `nodes` are the only nodes that may run the job, or null for all nodes. */
-  #describeJob(launch: Launch, nodes: readonly string[] | null): object {
+  /** Returns the fields of the submission. */
+  #describeJob(launch: Launch): object {
     const { sandbox: _, include: __, env: ___, ...options } = launch.options;
     const ownNodes = this.cluster.ownNodes.slice(0, ownNodesMax);
     return {
       // A retry inherits the options.
       ...(launch.retryOf === undefined && options),
       ...(ownNodes.length > 0 && { ownNodes }),
-      ...(nodes !== null && { placement: { ...options.placement, name: nodes } }),
     };
   }
 
@@ -121,6 +125,7 @@ function describeInheritance({ options, lifetime }: Launch, processContext: Proc
   const { values } = selectVariables(options.env, processContext);
   return {
     folder: processContext.folder,
+    codeAt: processContext.readAt,
     variables: { ...(processContext.variables as Record<string, string>), ...values },
     params: (options.params ?? {}) as Record<string, unknown>,
     grants: {
@@ -134,5 +139,5 @@ function describeInheritance({ options, lifetime }: Launch, processContext: Proc
 
 /** Returns the facts from which `das` decides whether the job may leave this machine (ADR 29). */
 function describeProgram({ options }: Launch): ProgramFacts {
-  return { ...readProgramSources(), nodeNames: options.placement?.['name'], hosts: options.hosts };
+  return { pid: process.pid, placement: options.placement, hosts: options.hosts };
 }

@@ -41,6 +41,8 @@ export interface CauseNote extends Annotated {
 
 /** Returns the notes, the most urgent one last. With `isBrief`, a harmless cause appears only for an idle or late host of `-S`. */
 export function listCauseNotes(job: JobView, local: LocalCauses, isBrief: boolean): CauseNote[] {
+  // The submission has printed the only cause.
+  if (isBrief && job.staysLocal === true) return [];
   const { includes, lateHosts, home = '/', mountNotes = new Map<string, string>() } = local;
   const causes = listUnexplainedCauses(job, mountNotes);
   const select = (...kinds: Cause['kind'][]): Cause[] => causes.filter(({ kind }) => kinds.includes(kind));

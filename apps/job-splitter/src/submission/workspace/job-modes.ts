@@ -69,12 +69,14 @@ const refusedForWorkspace: readonly Refusal[] = [
   },
 ];
 
-const refusedInSandbox = (['ownNodes', 'series', 'isUntrusted', 'hostPrograms'] as const).map((field): Refusal => ({
-  field,
-  applies: (submission) => submission[field] !== undefined,
-  message: `${field}: this field applies only to a workspace job`,
-  hint: `omit it, or send the header ${workspaceKeyHeader}`,
-}));
+const refusedInSandbox = (['ownNodes', 'series', 'isUntrusted', 'staysLocal', 'hostPrograms'] as const).map(
+  (field): Refusal => ({
+    field,
+    applies: (submission) => submission[field] !== undefined,
+    message: `${field}: this field applies only to a workspace job`,
+    hint: `omit it, or send the header ${workspaceKeyHeader}`,
+  }),
+);
 
 /**
  * Checks the options and the code. The language of a bundle may be known only after its inspection, so call this function again then.

@@ -25,6 +25,14 @@ export const isUntrustedSchema = z
   .optional()
   .describe('for a job with a workspace: the submitter does not trust the cluster, so no node runs the job remotely');
 
+/** Like {@link isUntrustedSchema}, it only saves requests. The submitter has already been told the reason. */
+export const staysLocalSchema = z
+  .boolean()
+  .optional()
+  .describe(
+    'for a job with a workspace: some of its variables may not leave the machine of the submitter, so no other one runs it',
+  );
+
 /** The permission to run a command with the programs of another machine, in a transfer folder (ADR 30). */
 export const hostProgramsSchema = z
   .object({
@@ -41,6 +49,7 @@ export const workspaceSchema = z.object({
   ),
   ownNodes: ownNodesSchema,
   isUntrusted: isUntrustedSchema,
+  staysLocal: staysLocalSchema,
   hostPrograms: hostProgramsSchema.optional(),
   mayRunRemotely: z
     .boolean()

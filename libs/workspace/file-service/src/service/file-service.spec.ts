@@ -63,14 +63,19 @@ it('announces a node that skips describe', async () => {
   expect(home.events.map(({ node }) => node)).toEqual(['lab-2', 'lab-3']);
 });
 
-it('sends no variable with a token, even if --env names it, and names each one that an item could miss', async () => {
+it('refuses a node if a variable has a token, even if --env names it', async () => {
   const ofUser = `das_abcdefghij_${'s'.repeat(43)}`;
-  await home.open({
-    variables: { A: home.token, URL: `nats://${ofUser}@lab`, DAS_TOKEN: home.token, DAS_NAMED: ofUser },
-    grants: { include: [], variables: ['A', 'DAS_NAMED'] },
-  });
+  for (const [name, value] of Object.entries({ A: home.token, URL: `nats://${ofUser}@lab` })) {
+    await home.open({ variables: { [name]: value }, grants: { include: [], variables: ['A'] } });
+    expect(await home.ask(request)).toMatchObject({ refusal: { detail: expect.stringContaining(`has $${name},`) } });
+  }
+});
+
+it('refuses a node if a variable needs a decision, and sends no omitted one', async () => {
+  await home.open({ variables: { KEY: 'k' }, grants: { include: [], variables: [], kept: ['KEY'] } });
+  expect(await home.ask(request)).toMatchObject({ refusal: { detail: expect.stringContaining('variables KEY,') } });
+  await home.open({ variables: { KEY: 'k' }, grants: { include: [], variables: [], omitted: ['KEY'] } });
   expect(await home.ask(request)).toHaveProperty('settings.variables', { HOME: home.path });
-  expect(home.notes).toEqual([expect.stringContaining('do not get A, URL, DAS_NAMED,')]);
 });
 
 it('brings a part those small inputs that it could read, and asks the cluster nothing', async () => {

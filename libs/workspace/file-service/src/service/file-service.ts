@@ -6,6 +6,7 @@ import { SystemClock } from '@das/platform/basics';
 import {
   type WorkspaceManifest,
   type ManifestFolder,
+  explainPrivateVariables,
   explainWithheld,
   selectJobVariables,
   selectRemoteVariables,
@@ -102,8 +103,8 @@ export class FileService {
       manifest.grants.variables,
       tokens,
     );
-    if (withheld.length > 0) note(formatTokenNote(withheld));
-    this.#obstacle = explainWithheld(manifest, variables, tokens);
+    this.#obstacle =
+      explainPrivateVariables(manifest) ?? explainWithheld(manifest, variables, tokens) ?? explainToken(withheld);
     this.#inspector = new Inspector(rules, salt, tokens);
     const transfer = manifest.transfer && describeTransfer(manifest, variables, this.#inspector, rules);
     this.#settings = { ...describeJob(manifest, salt, rules.places, variables), ...(transfer && { transfer }) };
@@ -263,8 +264,8 @@ export class FileService {
   }
 }
 
-const formatTokenNote = (names: readonly string[]): string =>
-  `items on other machines do not get ${names.join(', ')}, because a token of the cluster never leaves your machine. Keep it only in DAS_TOKEN, and run items that need it on your machine`;
+const explainToken = ([name]: readonly string[]): string | undefined =>
+  name && `has $${name}, and a token of the cluster never leaves your machine. Keep it only in DAS_TOKEN`;
 
 function describe(settings: RemoteSettings, arch: string, obstacle: string | undefined): FileReply {
   const detail = arch === process.arch || settings.transfer ? obstacle : `needs the processor ${process.arch}`;

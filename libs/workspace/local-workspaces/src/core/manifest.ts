@@ -63,6 +63,10 @@ interface Grants {
   readonly variables: readonly string[];
   /** Set by the option `env` of a client: besides `variables`, the workers get only the basic ones. */
   readonly hasOnlyNamedVariables?: boolean | undefined;
+  /** The variables that no item gets, by a decision of the person. */
+  readonly omitted?: readonly string[] | undefined;
+  /** The variables that the items get, and that may not leave this machine. With any of them, no other machine runs an item. */
+  readonly kept?: readonly string[] | undefined;
 }
 
 /** `--host-programs`, and the transfer options of GNU parallel. The paths are as typed, and can have placeholders. */
@@ -116,6 +120,8 @@ export interface WorkspaceManifest extends LocalJobRecord {
   readonly interpreter?: string | undefined;
   /** The options with which the interpreter starts, such as `-O`. */
   readonly interpreterFlags?: readonly string[] | undefined;
+  /** The time of the submission, or at which its pool was opened (ms since 1970). No worker starts with a module that has changed since. */
+  readonly codeAt?: number | undefined;
   /** Replaces `sys.path` of a Python worker. */
   readonly modulePath?: readonly string[] | undefined;
   /** The complete environment of the submitter. `selectJobVariables` returns the part that workers get. */

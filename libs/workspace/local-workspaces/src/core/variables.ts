@@ -1,4 +1,4 @@
-import { type Variables, settingNames } from '@das/contracts';
+import { type Variables, formatList, settingNames } from '@das/contracts';
 import { containsToken } from '@das/kernel';
 import { isBasicVariable } from './environment/basic-variables.js';
 import { listMentionedVariables } from './named-variables.js';
@@ -52,16 +52,16 @@ export const isLocalVariable = (name: string): boolean =>
  * credentials, as `KUBECONFIG` does. The variables of `das` let a local item reach its cluster, and never leave this machine.
  */
 export function selectJobVariables({ variables, grants }: Pick<WorkspaceManifest, 'variables' | 'grants'>): Variables {
-  if (grants.hasOnlyNamedVariables !== true) return variables;
-  const isKept = (name: string): boolean =>
+  const isNamed = (name: string): boolean =>
     grants.variables.includes(name) || isBasicVariable(name) || isDasVariable(name);
+  const isKept = (name: string): boolean =>
+    grants.omitted?.includes(name) !== true && (grants.hasOnlyNamedVariables !== true || isNamed(name));
   return Object.fromEntries(Object.entries(variables).filter(([name]) => isKept(name)));
 }
 
 /**
- * Returns the variables that reach a remote worker. `granted` are the names of `--env`. Secrets travel too, because a program that reads a missing
- * variable continues with a wrong value (ADR 29). A token stays, because a node could run any command on the submitter's machine with it.
- * `withheld` names the variables that stay only for this reason.
+ * Returns the variables that reach a remote worker. `granted` are the names of `--env`. A token stays, because a node could run any command on
+ * the submitter's machine with it. `withheld` names the variables that stay only for this reason.
  */
 export function selectRemoteVariables(
   all: Variables,
@@ -71,6 +71,15 @@ export function selectRemoteVariables(
   const wanted = Object.entries(all).filter(([name]) => granted.includes(name) || !isLocalVariable(name));
   const withheld = wanted.filter(([, value]) => containsToken(value, tokens)).map(([name]) => name);
   return { variables: Object.fromEntries(wanted.filter(([name]) => !withheld.includes(name))), withheld };
+}
+
+/** Returns why a job must stay on the submitter's machine, or undefined if it may leave. The text completes "an item …". */
+export function explainPrivateVariables({
+  grants: { kept = [] },
+}: Pick<WorkspaceManifest, 'grants'>): string | undefined {
+  if (kept.length === 0) return undefined;
+  const remedy = 'only with --env NAME, or with DAS_SEND_VARIABLES=all';
+  return `has the variables ${formatList(kept, 3).slice(0, 100)}, which other machines get ${remedy}`;
 }
 
 /** Returns why a command cannot run with only the `sent` variables, or undefined if it can. The text completes "an item …". */

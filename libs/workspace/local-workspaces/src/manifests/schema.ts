@@ -1,4 +1,4 @@
-import { commandSchema, digestSchema, hostProgramsSchema, languageSchema } from '@das/contracts';
+import { commandSchema, digestSchema, hostProgramsSchema, languageSchema, placementSchema } from '@das/contracts';
 import { z } from 'zod';
 import type { LocalJobRecord, WorkspaceManifest } from '../core/manifest.js';
 
@@ -45,6 +45,8 @@ export const localJobRecordSchema = z.object({
     include: z.array(path),
     variables: z.array(z.string()),
     hasOnlyNamedVariables: z.boolean().optional(),
+    omitted: z.array(z.string()).readonly().optional(),
+    kept: z.array(z.string()).readonly().optional(),
   }),
   transfer: z
     .object({
@@ -81,6 +83,7 @@ export const manifestSchema = localJobRecordSchema.extend({
   interpreter: path.optional(),
   interpreterFlags: z.array(z.string()).optional(),
   programs: z.array(z.string()).optional(),
+  codeAt: z.number().optional(),
   modulePath: z.array(z.string()).optional(),
   variables: z.record(z.string(), z.string()),
   timeZone: z.string().optional(),
@@ -105,12 +108,10 @@ export const olderManifestSchema = z.object({ key: z.string(), place: z.object({
 
 /** The facts that decide whether the job of a program may leave this machine (ADR 29). */
 const programFactsSchema = z.object({
-  /** The folder of the main script. */
-  folder: path.optional(),
-  /** The files that the interpreter has loaded by itself, as with `node --env-file`. They can have any name. */
-  environmentFiles: z.array(path).default([]),
-  /** The values of the label `name` in the option `placement`. */
-  nodeNames: z.array(z.string()).optional(),
+  /** The process of the program, on whose terminal `das` may ask a question. */
+  pid: z.int().optional(),
+  /** The option `placement`. The cluster reports a wrong one. */
+  placement: placementSchema.optional().catch(undefined),
   /** The option `hosts`. */
   hosts: z.record(z.string(), z.number().nullable()).optional(),
 });
@@ -126,8 +127,7 @@ export const manifestRequestSchema = z.discriminatedUnion('action', [
     /** By default, a job gets the mask and the limits that `das keep-manifests` has inherited. */
     fields: manifestSchema.omit({ key: true, place: true, attributes: true }).partial({ umask: true, limits: true }),
     isSession: z.boolean(),
-    /** A client of version 0.3.0 omits it, and chooses the nodes itself. */
-    program: programFactsSchema.optional(),
+    program: programFactsSchema.default({}),
     /** The time at which the program has loaded its client (ms since 1970). */
     startedAt: z.number().optional(),
   }),

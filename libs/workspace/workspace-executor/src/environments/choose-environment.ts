@@ -47,6 +47,8 @@ async function chooseRemote(
     const { message, hint } = explainFallback({ kind: 'untrusted' });
     throw refuse(message, hint);
   }
+  if (workspace?.staysLocal === true)
+    throw refuse('some of your variables may not leave your machine', 'Add --env NAME, or set DAS_SEND_VARIABLES=all');
   if (workspace?.mayRunRemotely !== true) throw refuse('your token lacks the scopes for remote execution');
   const { hostPrograms } = workspace;
   if (hostPrograms && (hostPrograms.when === 'always' || hostPrograms.arch !== process.arch)) return transfers;

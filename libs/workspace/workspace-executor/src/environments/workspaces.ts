@@ -6,6 +6,7 @@ import {
   decodeResults,
   ClientWatch,
   ManifestFolder,
+  explainPrivateVariables,
   findRecordMismatch,
   selectJobVariables,
 } from '@das/local-workspaces';
@@ -115,6 +116,8 @@ export class Workspaces implements Environments {
       });
     // This also guards the journals, which an attempt in a mount must not take over.
     if (checked.shares === 'files') {
+      const detail = explainPrivateVariables(checked.manifest);
+      if (detail !== undefined) throw createRefusal(`an item ${detail}`, 'Submit the job again');
       await this.sharedStorage.check(spec, checked.manifest);
       checkSlurmVariables(checked.manifest, this.env);
     }

@@ -88,7 +88,9 @@ export const listPlainData = (facts: SessionFacts): string[] =>
     names.filter((name) => facts.variables[name] !== undefined && !isOfSession(facts.variables[name], facts)),
   );
 
-const toPattern = (names: string): RegExp => new RegExp(`^(${names.replaceAll(' ', '|').replaceAll('*', '.*')})$`);
+/** Returns a pattern for the names of a list, in which `*` stands for any text. */
+export const toPattern = (names: string): RegExp =>
+  new RegExp(`^(${names.replaceAll(' ', '|').replaceAll('*', '.*')})$`);
 const sessionPattern = toPattern(
   [...Object.values(sessionVariables), ...plainVariables.flatMap(({ names }) => names)].join(' '),
 );

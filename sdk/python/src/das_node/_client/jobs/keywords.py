@@ -31,8 +31,8 @@ class Options(TypedDict, total=False):
         network: Allow a sandbox job to use the network of the nodes (default: only jobs outside a sandbox have the
             network).
         env: The only environment variables of the calls, besides basic ones such as PATH and HOME; logs hide their
-            values, and the cluster encrypts them. Without it, an environment file such as `.env` keeps all calls on
-            your machine (names with values, or names of variables of this process; default: outside a sandbox, the
+            values, and the cluster encrypts them. Without it, other machines take part only after a decision on your
+            variables (names with values, or names of variables of this process; default: outside a sandbox, the
             variables of your shell).
         read: Folders or files of the nodes that a sandbox may read (default: none; outside a sandbox, all that you
             may read).

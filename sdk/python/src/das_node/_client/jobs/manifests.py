@@ -46,12 +46,12 @@ class Manifest:
         reply = self._writer.ask('create', fields=fields, program=program, isSession=is_session, startedAt=STARTED_AT)
         self._key = reply['key']
         # An older `das` would send all variables to other machines.
-        if 'nodes' not in reply:
+        if 'staysLocal' not in reply:
             self.remove()
             raise WorkspaceUnavailable('the command `das` is older than this client', hint='update `das`')
         self.headers = {KEY_HEADER: self._key}
-        # The only nodes that may run the job, or None for all nodes. The note gives the reason.
-        self.nodes: list[str] | None = reply['nodes']
+        # Whether the variables of the job keep it on this machine. The note gives the reason.
+        self.stays_local: bool = reply['staysLocal']
         self.note: str | None = reply.get('note')
 
     def bind(self, job: str) -> None:

@@ -5,7 +5,6 @@ from __future__ import annotations
 import json
 import os
 import shutil
-import sys
 from collections.abc import Container, Iterable, Mapping, Sequence
 from hashlib import sha256
 from pathlib import Path
@@ -113,8 +112,8 @@ class WorkspaceMode:
         try:
             if manifest.note is not None:
                 show_note(connection, manifest.note)
-            if manifest.nodes is not None:
-                spec = {**spec, 'placement': {**spec.get('placement', {}), 'name': manifest.nodes}}
+            if manifest.stays_local:
+                spec = {**spec, 'staysLocal': True}
             manifest.grant(texts)
             view = submit_job(connection, spec, fields['folder'], parts, {**trace, **manifest.headers})
             manifest.bind(view['id'])
@@ -128,13 +127,7 @@ class WorkspaceMode:
 
 def _describe_program(spec: Mapping[str, Any]) -> dict[str, Any]:
     """Returns the facts from which `das` decides whether a job may leave this machine (ADR 29)."""
-    script = getattr(sys.modules.get('__main__'), '__file__', None)
-    facts = {
-        'folder': script and os.path.dirname(os.path.abspath(script)),
-        'nodeNames': spec.get('placement', {}).get('name'),
-        'hosts': spec.get('hosts'),
-    }
-    return {name: value for name, value in facts.items() if value}
+    return {'pid': os.getpid(), **{name: spec[name] for name in ('placement', 'hosts') if spec.get(name)}}
 
 
 def _arrange(files: Mapping[str, Path]) -> tuple[bytes, dict[str, bytes]]:
