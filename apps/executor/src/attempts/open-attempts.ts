@@ -138,8 +138,8 @@ export class OpenAttempts {
   end(key: AttemptKey, assignment: Assignment, kind: 'committed' | 'returned', report: AttemptReport): void {
     const attempt = this.#remove(key);
     void (kind === 'returned' ? attempt?.stop() : attempt?.close(report.outcome === 'committed'));
-    // Only the outbox ends an attempt that is no longer known here, so its items have run.
-    const describeReturn = () => attempt?.describeReturn() ?? { mayHaveEffects: true };
+    // An attempt that is no longer known here was taken back, which proves that it had no effect, or has run and comes from the outbox.
+    const describeReturn = () => attempt?.describeReturn() ?? ('isTakenBack' in report ? {} : { mayHaveEffects: true });
     const details = report.outcome === 'abandoned' ? describeReturn() : attempt?.environment.remote?.describe();
     this.#reporter.tell(key, assignment, { ...report, ...details });
     this.machine.handle({ kind, key });

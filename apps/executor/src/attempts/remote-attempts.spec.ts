@@ -61,6 +61,8 @@ describe('a take-back', () => {
     expect(shell.attempts.list()).toHaveLength(1);
     await exit();
     expect(publish.mock.calls).toEqual([[expect.anything(), expect.objectContaining({ isTakenBack: true })]]);
+    // The job would count the items as repeated.
+    expect(publish.mock.calls).not.toEqual([[expect.anything(), expect.objectContaining({ mayHaveEffects: true })]]);
     expect(shell.attempts.list()).toEqual([]);
   });
 
