@@ -9,6 +9,7 @@ export {
   createImportTimeoutFailure,
   createImportFailure,
   createScriptFailure,
+  describeExit,
   createTimeoutFailure,
 } from './core/failures.js';
 export {

@@ -44,6 +44,12 @@ it.each<[string, RunResult, Partial<RunDetails>, number[]]>([
   expect(request.unfinished).toEqual([{ from: failed.length, to: 4 }]);
 });
 
+it('returns a part whose worker has ended before its first item, and names the cause', async () => {
+  await expect(toRunCommit(createPart({}), gone, { begunUpTo: 0 } as RunDetails)).rejects.toThrow(
+    'the worker process was killed by SIGTERM before it began an item',
+  );
+});
+
 it.each([
   [{}, true],
   [{ code: 'ITEM_LIMIT' }, true],

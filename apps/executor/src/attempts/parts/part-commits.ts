@@ -21,6 +21,7 @@ import {
   createAbortFailure,
   createImportFailure,
   createScriptFailure,
+  describeExit,
 } from '@das/workers';
 import { createCommandFailure } from '../../commands/command-failures.js';
 import { createRefusalFailure, isPermanent } from '../../output/store-faults.js';
@@ -79,7 +80,7 @@ async function toEndedCommit(part: Part, end: RunResult & { kind: 'ended' }, abo
 async function toGoneCommit(part: Part, { exit }: RunResult & { kind: 'gone' }, about: RunDetails): Promise<Commit> {
   const { context, sink } = part;
   if (context.assignment.kind === 'map' && about.begunUpTo <= context.assignment.from && !about.diedInShutdown)
-    throw new Error('the worker has ended before it began an item');
+    throw new Error(`${describeExit(exit)} before it began an item`);
   const commit = about.diedInShutdown
     ? toStoppedCommit(part, about, true)
     : createCommit(context, toExitOutcome(context, exit, about, sink), about.busyMs);

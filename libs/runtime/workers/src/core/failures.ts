@@ -79,7 +79,7 @@ export function createCrashFailure(kind: PartKind, item: number, exit: Exit): Fa
   };
 }
 
-function describeExit({ code, signal, isProtocolViolation }: Exit): string {
+export function describeExit({ code, signal, isProtocolViolation }: Exit): string {
   if (signal === 'SIGKILL') return 'the worker process was killed by SIGKILL (out of memory?)';
   if (isProtocolViolation) return `the worker process was ended: ${signal}`;
   if (signal !== null) return `the worker process was killed by ${signal}`;
