@@ -210,6 +210,18 @@ def flush_prints() -> None:
             pass
 
 
+def exit_if_requested(thrown: BaseException | None) -> None:
+    """Ends a process that the script has forked, if its `sys.exit` has caused this error in the code of the worker."""
+    while thrown is not None and not isinstance(thrown, SystemExit):
+        thrown = thrown.__context__
+    if thrown is not None:
+        code = thrown.code or 0
+        if not isinstance(code, int):
+            print(code, file=sys.stderr)
+        flush_prints()
+        os._exit(code if isinstance(code, int) else 1)
+
+
 def start(head: JsonObject) -> NoReturn:
     if head.get('confine'):
         confine(head['confine'])
@@ -227,9 +239,11 @@ def start(head: JsonObject) -> NoReturn:
     channel.send_json(Message.READY, {'pid': os.getpid(), 'python': sys.version.split()[0]})
     try:
         Worker(channel, state, head['ownAccount']).serve()
-    except Closed:
-        limits.end_group()
-    except BaseException:
+    except BaseException as thrown:
+        if not channel.ours:
+            exit_if_requested(thrown)
+        elif isinstance(thrown, Closed):
+            limits.end_group()
         import traceback
 
         traceback.print_exc()

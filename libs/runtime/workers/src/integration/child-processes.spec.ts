@@ -24,3 +24,16 @@ it('a script can use its functions in its child processes', async () => {
     [0, 1, 2].map((item) => [item * 2, 'y', 'das_job', 'job.py']),
   );
 });
+
+const forking = `
+import os, sys
+def map(item):
+    if child := os.fork():
+        return os.waitstatus_to_exitcode(os.waitpid(child, 0)[1])
+    sys.exit([None, 3, "a message"][item])
+`;
+
+it('a child that ends with `sys.exit` has its own exit code, and leaves the worker alive', async () => {
+  const { worker } = await load(createPythonJob(forking));
+  expect((await runPart(worker, mapRange(0, 3))).lines).toEqual(['0', '3', '1']);
+});
