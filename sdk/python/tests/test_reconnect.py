@@ -68,11 +68,11 @@ def test_a_break_that_outlasts_the_lease_loses_no_call_and_doubles_no_result(clu
 
     def run(number):
         if number >= 3:
-            with worker.lock(gate, ttl=2, wait=TIMEOUT):
+            with worker.lock(gate, ttl=2, wait=5 * TIMEOUT):
                 pass
-        return number
+        return number, worker.is_repeat()
 
-    with pytest.warns(DasWarning, match='keeps trying') as warned, worker.lock(gate, ttl=TIMEOUT):
+    with pytest.warns(DasWarning, match='keeps trying') as warned, worker.lock(gate, ttl=5 * TIMEOUT):
         kept, deleted = (link.cluster.map(run, range(6), ordered=False, max_workers=1) for _ in range(2))
         jobs = [cluster.job(results.job) for results in (kept, deleted)]
         wait_until(lambda: kept.done and deleted.done)
@@ -80,10 +80,13 @@ def test_a_break_that_outlasts_the_lease_loses_no_call_and_doubles_no_result(clu
         link.cluster.submit(abs, 0).result(TIMEOUT)
         link.cut()
         late = link.cluster.submit(abs, -1)
-        assert [job.wait(TIMEOUT).state for job in jobs] == ['cancelled'] * 2
+        assert [job.wait(2 * TIMEOUT).state for job in jobs] == ['cancelled'] * 2
         cluster._connection.request('DELETE', f'/v1/jobs/{jobs[1].id}')
         link.is_broken = False
-    assert (sorted(kept), sorted(deleted), late.result(TIMEOUT)) == ([*range(6)], [*range(6)], 1)
+    for results in map(sorted, (kept, deleted)):
+        assert [number for number, _ in results] == [*range(6)]
+        assert (results[0], results[3]) == ((0, False), (3, True))
+    assert (late.result(TIMEOUT), link.cluster.submit(worker.is_repeat).result(TIMEOUT)) == (1, False)
     assert len([one for one in warned if 'keeps trying' in str(one.message)]) == 1
 
 

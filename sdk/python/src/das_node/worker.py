@@ -17,6 +17,9 @@ from .errors import LockTimeout as LockTimeout
 
 # An unrelated package on PyPI is also called `das`, so the name alone proves nothing.
 _das: Any = sys.modules['das'] if hasattr(sys.modules.get('das'), 'output_dir') else None
+# The running items that an earlier job may have begun, which the cluster does not know. They count for the whole
+# process, so that the threads of a call get the same answer.
+_resent_items: list[str] = []
 
 
 class Lock(Protocol):
@@ -54,7 +57,7 @@ def cancelled() -> bool:
 
 def is_repeat() -> bool:
     """Returns whether the call may have run before, and may have had its effects. False outside a worker."""
-    return bool(getattr(_das, 'is_repeat', False))
+    return bool(_resent_items or getattr(_das, 'is_repeat', False))
 
 
 def lock(name: str, ttl: float = 30, wait: float = 60) -> AbstractContextManager[Lock]:

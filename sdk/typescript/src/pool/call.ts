@@ -18,6 +18,8 @@ export class Call {
   readonly trace: TraceHeaders | undefined = readTraceHeaders();
   /** Number of sessions that have taken the call. */
   sends = 0;
+  /** Set if a session was lost while it had the call as an item. */
+  isRepeat: true | undefined;
   isSettled = false;
   #resolve!: (value: unknown) => void;
   #reject!: (reason: unknown) => void;

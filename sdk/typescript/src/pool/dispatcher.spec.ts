@@ -3,6 +3,7 @@ import type { HttpInit } from '@das/api-client';
 import { toDurationMs } from '@das/kernel';
 import { FakeClock } from '@das/testing';
 import { Connection } from '../connection.js';
+import { isRepeat } from '../is-repeat.js';
 import { toStartedJob } from '../launcher.js';
 import type { PoolOptions } from '../types.js';
 import { Dispatcher } from './dispatcher.js';
@@ -14,6 +15,7 @@ import { type WorkerApi, createMap } from './worker.js';
 
 const functions = {
   negate: (n: number) => -n,
+  isRepeat,
   fail: (n: number) => Promise.reject(Object.assign(new RangeError('odd'), { n })),
 };
 const workerApi: WorkerApi = {
@@ -135,16 +137,18 @@ describe('a pool', () => {
   });
 
   it.each([
-    ['succeeded', undefined],
-    ['cancelled', 'JOB_LEASE_EXPIRED'],
-  ])('sends the calls without a result to a new job if its job has %s (%s)', async (state, code) => {
+    ['succeeded', undefined, false],
+    ['cancelled', 'JOB_LEASE_EXPIRED', true],
+  ])('sends the calls without a result to a new job if its job has %s (%s)', async (state, code, mayHaveRun) => {
     const { cluster, pool } = setUp();
-    const calls = [pool.run('negate', 1), pool.run('negate', 2)];
+    const calls = [pool.run('isRepeat'), pool.run('negate', 2)];
     const first = await cluster.waitForItems(0, 2);
     await first.run(1);
     first.end(state, code);
     await (await cluster.waitForItems(1, 1)).run(0);
-    expect(await Promise.all(calls)).toEqual([-1, -2]);
+    calls.push(pool.run('isRepeat'));
+    await (await cluster.waitForItems(1, 2)).run(1);
+    expect(await Promise.all(calls)).toEqual([mayHaveRun, -2, false]);
   });
 
   it('does not repeat the calls of a job that a person has cancelled, but those that it has refused', async () => {

@@ -138,7 +138,8 @@ export class Session {
   #add(entries: ReadonlyArray<readonly [Call, StoredValue]>): void {
     if (entries.length === 0) return;
     const items = entries.map(([call, value]) => {
-      const item: CallItem = { name: call.name, trace: call.trace, context: call.context, ...value };
+      const { name, trace, context, isRepeat } = call;
+      const item: CallItem = { name, trace, context, isRepeat, ...value };
       this.#items.set(this.#itemCount++, call);
       return { line: JSON.stringify(item), objects: [value.textObject ?? [], value.bytesObject ?? []].flat() };
     });
@@ -153,6 +154,7 @@ export class Session {
     try {
       await this.#follow();
     } catch (thrown) {
+      this.#markRepeats();
       // The cluster deletes the job of a client that was silent for minutes, for example on a laptop that slept.
       if (!hasCode(thrown, 'JOB_NOT_FOUND')) {
         this.#feeder.close(jobEnded);
@@ -179,10 +181,16 @@ export class Session {
 
   /** Calls that the job has refused never ran, so the next session gets them. After an expired lease, it gets all calls. */
   #failStored(state: JobError['state'], failure: Failure | undefined): void {
+    this.#markRepeats();
     if (failure?.code === 'JOB_LEASE_EXPIRED') return;
     const isRefused = isInputClosed(this.#feeder.signal.reason);
     const error = new JobError(this.job.id, state, failure);
     for (const [number, call] of this.#items) if (number < this.#feeder.stored || !isRefused) call.reject(error);
+  }
+
+  /** A refusal proves nothing here, because it can answer the repetition of a request whose reply was lost. */
+  #markRepeats(): void {
+    for (const call of this.#items.values()) call.isRepeat = true;
   }
 
   #deliver(line: CompletedItem): void {

@@ -30,6 +30,8 @@ export interface CallItem extends StoredValue {
   readonly name: string;
   readonly trace?: TraceHeaders | undefined;
   readonly context?: CapturedContext | undefined;
+  /** An earlier session may have begun the call. */
+  readonly isRepeat?: true | undefined;
 }
 
 /** The result of an item. For the cluster, an exception is an ordinary result. */

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { readEnvironment } from '@das/platform/basics';
 import { isFinal } from '../fail.js';
+import { runAsRepeat } from '../is-repeat.js';
 import { type CapturedContext, restoreContext } from './contexts.js';
 import { type Guards, type WorkerGaps, guardWorker } from './guards/guard-worker.js';
 import type { Envelope, JobContext } from './job-format.js';
@@ -62,9 +63,9 @@ export function createMap(
   const runner = new ItemRunner(das, loading, secrets, runCode);
   return (item) => {
     const { context } = das;
-    return 'poolJob' in context
-      ? runner.runJobItem(item, context.poolJob.name, context.callerContext)
-      : runner.runCall(item as CallItem, context.poolSession.retries);
+    if ('poolJob' in context) return runner.runJobItem(item, context.poolJob.name, context.callerContext);
+    const run = (): Promise<Outcome> => runner.runCall(item as CallItem, context.poolSession.retries);
+    return (item as CallItem).isRepeat ? runAsRepeat(run) : run();
   };
 }
 

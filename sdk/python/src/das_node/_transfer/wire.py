@@ -2,7 +2,7 @@
 
     value   = (base64 of a pickle | "@" place of a pickle) {"," place of a buffer}
     place   = digest | "#" name in shared memory
-    item    = value of the function " " (value of (args, kwargs) | "*" value of a list of args)
+    item    = value of the function " " (value of (args, kwargs) | "*" value of a list of args) ["^" if it may have run]
     result  = outcome " " name of the node
     outcome = [report] (value of the result | "!" value of (value of the exception or None, type name, message, traceback))
             | "*" value of (size for later chunks, list of small results or outcomes) | "#" if a buffer is out of reach
@@ -24,6 +24,7 @@ PROTOCOL = 5
 ERROR_MARK = '!'
 REPORT_MARK = '~'
 CHUNK_MARK = '*'
+REPEAT_MARK = '^'
 SHARED_MARK = '#'
 # Each object costs a request and an open file. So smaller buffers, and any further ones, stay in the pickle.
 BUFFER_BYTES_MIN = 64 * 1024

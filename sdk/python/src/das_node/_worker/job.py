@@ -49,7 +49,13 @@ _secrets: dict[str, str] = {}
 
 def run_item(item: str, guard: AbstractContextManager[None] = NO_GUARD) -> str:
     """Returns the outcome of an item, together with the node that has run it."""
-    return f'{run_call(item, guard)} {worker.node}'
+    if item[-1] != wire.REPEAT_MARK:
+        return f'{run_call(item, guard)} {worker.node}'
+    worker._resent_items.append(item)
+    try:
+        return run_item(item[:-1], guard)
+    finally:
+        worker._resent_items.remove(item)
 
 
 def run_call(item: str, guard: AbstractContextManager[None] = NO_GUARD) -> str:

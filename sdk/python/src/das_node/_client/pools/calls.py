@@ -50,15 +50,23 @@ class Owner(Protocol):
 
 
 class Call:
-    """One call. `index` is its position in a `map`."""
+    """One call. `index` is its position in a `map`. `is_repeat` is true if a lost session may have begun it."""
 
-    __slots__ = ('index', 'item', 'moment', 'owner')
+    __slots__ = ('index', 'is_repeat', 'item', 'moment', 'owner')
 
     def __init__(self, owner: Owner, moment: Moment, item: Encoded | None = None, index: int = 0) -> None:
         self.owner = owner
         self.moment = moment
         self.item = item
         self.index = index
+        self.is_repeat = False
+
+
+def mark_repeats(calls: list[Call]) -> list[Call]:
+    """Notes that the calls may have run, and returns them."""
+    for call in calls:
+        call.is_repeat = True
+    return calls
 
 
 def fail_all(calls: list[Call], error: BaseException) -> None:

@@ -124,6 +124,7 @@ class Chunker:
             item = f'{text} {wire.CHUNK_MARK}{wire.encode_inline(pickle.dumps(rows, wire.PROTOCOL))}'
             encoded = Encoded(item, objects, code, texts=list_row_texts(rows))
             chunks.append(Chunk(self, block.moment, encoded, block.index + at, rows))
+            chunks[-1].is_repeat = block.is_repeat
         return chunks
 
     def start(self) -> None:

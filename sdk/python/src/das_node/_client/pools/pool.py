@@ -214,7 +214,7 @@ class Pool:
                 self._batch.pop()
             elif call.item:
                 call.item = call.item if self.launcher.objects.shared else inline_pickle(call.item)
-                chars += len(call.item.text) + 3
+                chars += len(call.item.text) + 4
                 objects.update(call.item.objects)
             if chars >= BATCH_CHARS or len(objects) >= OBJECTS_MAX:
                 break

@@ -15,7 +15,7 @@ from das_node._client.api.connection import NETWORK_ERRORS, read_lines, retry_wh
 from das_node._client.api.models import Failure, JobView, to_error
 from das_node._client.jobs.submission import Accepted
 from das_node._client.jobs.watcher import Watcher
-from das_node._transfer.wire import CHUNK_MARK, REPORT_MARK, SHARED_MARK
+from das_node._transfer.wire import CHUNK_MARK, REPEAT_MARK, REPORT_MARK, SHARED_MARK
 from das_node.errors import DasError, Refused, SessionLost
 
 from .calls import Call
@@ -93,7 +93,8 @@ class Session:
         items = [call.item for call in calls if call.item]
         objects = {digest for item in items for digest in item.objects if digest[0] != SHARED_MARK} - self._named
         query = f'from={self._count}' + (f'&objects={",".join(objects)}' if objects else '')
-        body = ('"' + '"\n"'.join([item.text for item in items]) + '"\n').encode()
+        texts = [call.item.text + REPEAT_MARK * call.is_repeat for call in calls if call.item]
+        body = ('"' + '"\n"'.join(texts) + '"\n').encode()
         owners = {call.owner for call in calls}
         if any(owner.cell for owner in owners):
             self._watcher.printer.place(self._count, (call.owner.cell for call in calls))

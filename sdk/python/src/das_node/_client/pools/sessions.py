@@ -8,7 +8,7 @@ from collections.abc import Callable
 from das_node._client.jobs.parent import find_parent
 from das_node.errors import Refused
 
-from .calls import Call, fail_all
+from .calls import Call, fail_all, mark_repeats
 from .inbox import Inbox
 from .launcher import Launcher
 from .session import CLOSED_CODES, Session
@@ -73,11 +73,12 @@ class Sessions:
             calls[:] = session.take_unconfirmed()
             session.has_orphans |= not isinstance(error, Refused)
             # Only a break explains why a new session is closed already. Otherwise, the next one would be closed too.
-            is_futile = is_new and breaks == self._launcher.connection.breaks
-            if is_futile or not isinstance(error, Refused) or error.code not in CLOSED_CODES:
+            had_break = breaks != self._launcher.connection.breaks
+            if (is_new and not had_break) or not isinstance(error, Refused) or error.code not in CLOSED_CODES:
                 raise
             if calls:
-                self.send(calls, put_back)
+                # The break can have taken the reply to a request that the job had accepted.
+                self.send(mark_repeats(calls) if had_break else calls, put_back)
 
     def end_unneeded(self, expects_calls: Callable[[], bool], put_back: Callable[[list[Call]], None]) -> bool:
         """Ends the sessions that are lost, and those that have no wanted calls and will get no more. Returns if it did."""
@@ -85,7 +86,7 @@ class Sessions:
         before = list(self.all)
         for session in before:
             if session.end and session.is_expired:
-                put_back(session.take())
+                put_back(mark_repeats(session.take()))
             elif session.end:
                 fail_all(session.take(), session.end)
             if not session.calls and not (session is self._current and session.is_usable and expects_calls()):
