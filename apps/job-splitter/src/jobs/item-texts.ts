@@ -1,5 +1,6 @@
 import { Fault, type FileItem, type JobRecord, readItems, splitPages } from '@das/contracts';
 import type { StoreClient } from '@das/store-client';
+import { toPlainItems } from '../shared/exact-items.js';
 import { type BytesPage, readPages } from '../shared/read-pages.js';
 import { parseCursor } from './results/cursor.js';
 
@@ -26,7 +27,7 @@ export async function readItemTexts(
     const page = await store.ask(readItems, { job, generation, from, to }).catch(ignoreDeleted);
     if (page === undefined) break;
     const { body, raw } = page;
-    const lines = new TextDecoder().decode(raw).split('\n');
+    const lines = new TextDecoder().decode(toPlainItems(raw)).split('\n');
     if (body.to <= from) i += 1;
     for (; (items[i] ?? body.to) < body.to; i += 1) texts.set(items[i] ?? 0, lines[(items[i] ?? 0) - from] ?? '');
   }
@@ -57,7 +58,7 @@ export async function readItemPage(
     return { bytes: Buffer.from(lines.join('')), next: end < to ? String(end) : undefined };
   }
   const { body, raw } = await store.ask(readItems, { job, generation, from, to });
-  return { bytes: raw, next: from < body.to && body.to < to ? String(body.to) : undefined };
+  return { bytes: toPlainItems(raw), next: from < body.to && body.to < to ? String(body.to) : undefined };
 }
 
 /** Yields the JSON texts of the first `items` items of a job in order, page by page. */

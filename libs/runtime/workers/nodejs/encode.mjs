@@ -14,6 +14,9 @@ const lossyKind =
 /** JSON.stringify writes one of these texts for a value that it cannot represent. The last two are a typed array and a Buffer. */
 const suspectText = /null|\{(?:\}|"0":|"type":"Buffer")/;
 
+/** With `strict`, an instance of a class fails too, because its caller would take it for that instance. */
+export const results = { strict: false };
+
 /** Returns the JSON text of a value, and `null` for undefined. @throws NotJson, and any error of a getter or `toJSON` of the script. */
 export function encode(value) {
   const text = stringify(value);
@@ -21,7 +24,7 @@ export function encode(value) {
     if (value === undefined) return 'null';
     throw notJson(typeof value);
   }
-  if (suspectText.test(text)) checked(value);
+  if (suspectText.test(text) || (results.strict && typeof value === 'object')) checked(value);
   return text;
 }
 
@@ -63,6 +66,17 @@ const notJsonBytes = (kind) =>
     `a result of type ${kind} is not JSON; convert it to an array or a string, or store it with das.put and return the SHA-256`,
   );
 
+/** Parsers of query strings create objects whose prototype is empty. */
+function isInstance(value) {
+  const prototype = Object.getPrototypeOf(value);
+  return prototype !== null && Object.getPrototypeOf(prototype) !== null && Reflect.ownKeys(prototype).length > 0;
+}
+
+const refuseInstance = (value) =>
+  new NotJson(
+    `the result contains an instance of ${value.constructor?.name || 'a class'}, which JSON would turn into plain data; return { ...instance }, give it a method toJSON, or use a pool with registerClass`,
+  );
+
 /**
  * Checks a value and all values in it. There are no circular references, because JSON.stringify has already rejected them.
  * @throws NotJson for a value that JSON.stringify has replaced or dropped.
@@ -78,6 +92,7 @@ function check(value) {
   if (Array.isArray(value)) return value.forEach(check);
   const kind = Object.prototype.toString.call(value).slice(8, -1);
   if (lossyKind.test(kind)) throw notJson(kind);
+  if (results.strict && isInstance(value)) throw refuseInstance(value);
   for (const name of Object.keys(value)) if (typeof value[name] !== 'function') check(value[name]);
 }
 

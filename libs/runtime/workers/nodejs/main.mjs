@@ -5,6 +5,7 @@ import { Channel, Closed, messages } from './channel.mjs';
 import { cleanUp } from './clean-up.mjs';
 import { SavedContext } from './contexts.mjs';
 import { Ending } from './ending.mjs';
+import { results } from './encode.mjs';
 import { describe } from './failures.mjs';
 import { inspectScript } from './inspecting.mjs';
 import { LeftFiles, OutputFolder, linkFiles, listBundle } from './output-folder.mjs';
@@ -80,6 +81,7 @@ class NodeWorker {
       if (head.output !== undefined) this.state.output = new OutputFolder(head.output, head.folder);
       this.state.exitsInShutdown = head.workspace !== undefined;
       this.state.limitMessages = head.limits?.words;
+      results.strict = head.strictJson === true;
       Object.assign(process.env, head.env);
       if (head.umask !== undefined) process.umask(head.umask);
       linkFiles(listBundle(head.folder));

@@ -3,7 +3,8 @@
  * end of the time slice, the rest of the part is returned to the leader.
  */
 import { Closed, messages, u32 } from './channel.mjs';
-import { decodeLines, encode, linesOf, quoteLongIntegers } from './encode.mjs';
+import { linesOf, quoteLongIntegers } from './encode.mjs';
+import { chooseCoding } from './exact.mjs';
 import { describe, scrub } from './failures.mjs';
 import { createFailureFrame, createPairsFrame, createResultFrame, textOf } from './outcomes.mjs';
 import { Pairs, PairsError, joinBuckets } from './pairs.mjs';
@@ -55,6 +56,7 @@ export class Mapper {
     this.channel = channel;
     this.script = script;
     this.state = state;
+    this.coding = chooseCoding(script);
     this.to = head.to;
     this.at = this.sent = this.from = head.from;
     this.sliceEnd = beginSlice(head, state);
@@ -86,7 +88,7 @@ export class Mapper {
 
   /** Maps the next `count` items. `block` contains them as JSON lines. */
   async runBlock(count, block) {
-    const items = parsed(block);
+    const items = parsed(block, this.coding.decode);
     if (items?.length === count) {
       if (this.script.files === undefined) return this.#map(count, (i) => items[i]);
       const first = this.at;
@@ -102,7 +104,7 @@ export class Mapper {
     this.state.at(this.at);
     let item;
     try {
-      item = JSON.parse(quoteLongIntegers(line.toString()));
+      item = this.script.has('split') ? this.coding.decode(line)[0] : JSON.parse(quoteLongIntegers(line.toString()));
     } catch (thrown) {
       return this.#failWith(
         { message: scrub(`the item is not JSON: ${thrown.message}`) },
@@ -122,7 +124,7 @@ export class Mapper {
       const item = itemAt(i);
       try {
         const given = call(item);
-        const line = encode(mustSettle(given) ? await script.settled(given) : given);
+        const line = this.coding.encode(mustSettle(given) ? await script.settled(given) : given);
         if (line.length > longChars) await this.#send(createResultFrame(line));
         else this.#add(line);
       } catch (thrown) {
@@ -239,9 +241,9 @@ export class Mapper {
   }
 }
 
-function parsed(block) {
+function parsed(block, decode) {
   try {
-    return decodeLines(block);
+    return decode(block);
   } catch {
     return undefined;
   }

@@ -1,6 +1,7 @@
 /** Runs the items of a part that overlap, and turns each outcome into its frame. */
 import { Closed } from './channel.mjs';
-import { decodeLines, encode, linesOf } from './encode.mjs';
+import { linesOf } from './encode.mjs';
+import { chooseCoding } from './exact.mjs';
 import { describe, scrub } from './failures.mjs';
 import { createFailureFrame, createPairsFrame, createResultFrame, textOf } from './outcomes.mjs';
 import { LeftFiles } from './output-folder.mjs';
@@ -34,6 +35,7 @@ class ScriptItems {
     this.script = script;
     this.files = script.files;
     this.call = script.caller('map');
+    this.coding = chooseCoding(script);
     this.base = base;
     this.buckets = buckets;
     this.#arrived = from;
@@ -52,7 +54,7 @@ class ScriptItems {
     this.#lines.delete(number);
     let item;
     try {
-      [item] = line === undefined ? [this.base + number] : decodeLines(line);
+      [item] = line === undefined ? [this.base + number] : this.coding.decode(line);
     } catch (thrown) {
       const failure = { message: scrub(`the item is not JSON: ${thrown.message}`) };
       const fail = () => ({
@@ -80,7 +82,7 @@ class ScriptItems {
   async #map(item) {
     const given = await this.call(item);
     const value = isGenerator(given) ? await this.script.follow(collected(given)) : given;
-    if (!this.buckets) return createResultFrame(encode(value));
+    if (!this.buckets) return createResultFrame(this.coding.encode(value));
     const pairs = new Pairs(this.script, this.buckets);
     await pairs.add(value);
     return createPairsFrame(1, await pairs.take());

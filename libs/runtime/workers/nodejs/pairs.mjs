@@ -2,7 +2,7 @@
  * Collects the [key, value] pairs that `map` returns for `reduce`. Combines them if the script defines `combine`. Writes them as lines of
  * JSON, separately for each bucket (a group of keys that are reduced together).
  */
-import { encode } from './encode.mjs';
+import { encodeExact } from './exact.mjs';
 import { bucketOf, canonical, kindOf } from './keys.mjs';
 
 const pairsMax = 100_000;
@@ -46,12 +46,15 @@ export class Pairs {
   }
 
   #write(pairs) {
-    const lines = pairs.map(([key, value]) => {
-      const { bucket, start } = this.#head(key);
-      return [bucket, `${start}${encode(value)}]`];
-    });
+    const lines = pairs.map(([key, value]) => this.#toLine(key, value));
     for (const [bucket, line] of lines) this.#put(bucket, line);
     return lines;
+  }
+
+  #toLine(key, value) {
+    const { bucket, start } = this.#head(key);
+    const line = encodeExact(value, 0);
+    return [bucket, line[0] === ' ' ? encodeExact([key, value], 0) : `${start}${line}]`];
   }
 
   #put(bucket, line) {
@@ -86,10 +89,8 @@ export class Pairs {
     const groups = this.#groups;
     this.#groups = new Groups();
     try {
-      for (const { key, values } of groups.all()) {
-        const { bucket, start } = this.#head(key);
-        this.#put(bucket, `${start}${encode(await this.script.settled(combine(key, values)))}]`);
-      }
+      for (const { key, values } of groups.all())
+        this.#put(...this.#toLine(key, await this.script.settled(combine(key, values))));
     } catch (thrown) {
       this.#lines = new Map();
       throw new PairsError('combine failed', { cause: thrown });

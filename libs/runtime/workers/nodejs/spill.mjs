@@ -1,6 +1,7 @@
 /** Stores lines in files in the worker's folder. The lines can be read repeatedly, and need not fit in memory. */
 import { closeSync, openSync, readSync, unlinkSync, writeSync } from 'node:fs';
-import { decodeLines, linesOf, newline } from './encode.mjs';
+import { linesOf, newline } from './encode.mjs';
+import { decodeExact } from './exact.mjs';
 import { compare } from './keys.mjs';
 
 /** The worker's own folder. The script may later change to a read-only one. */
@@ -68,7 +69,7 @@ export class Spill {
   }
 
   *parsed(source, bytes) {
-    for (const block of this.blocks(source, bytes)) yield* decodeLines(block);
+    for (const block of this.blocks(source, bytes)) yield* decodeExact(block);
   }
 
   close() {
@@ -89,7 +90,7 @@ export function* merged(spill) {
 
 function* lined(spill, source) {
   for (const block of spill.blocks(source, mergeReadBytes)) {
-    const values = decodeLines(block);
+    const values = decodeExact(block);
     let i = 0;
     for (const line of linesOf(block)) yield { line, value: values[i++] };
   }

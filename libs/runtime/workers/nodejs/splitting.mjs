@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { Closed, messages } from './channel.mjs';
-import { encode } from './encode.mjs';
+import { encodeExact } from './exact.mjs';
 import { kindOf } from './keys.mjs';
 
 const blockBytes = 256 * 1024;
@@ -124,7 +124,7 @@ export async function split(channel, script, state, itemsMax) {
   try {
     for await (const item of script.each(items)) {
       state.advance();
-      await blocks.add(Buffer.from(encode(item)));
+      await blocks.add(Buffer.from(encodeExact(item, Infinity)));
       if (blocks.items === itemsMax) break;
     }
   } finally {

@@ -3,7 +3,8 @@
  * in the order of their keys.
  */
 import { messages } from './channel.mjs';
-import { decodeLines, encode, newline, resultBytesMax, NotJson } from './encode.mjs';
+import { encode, newline, resultBytesMax, NotJson } from './encode.mjs';
+import { decodeExact, encodeExact } from './exact.mjs';
 import { describe, messageChars, short } from './failures.mjs';
 import { compare } from './keys.mjs';
 import { flushChars } from './mapping.mjs';
@@ -60,7 +61,9 @@ export async function reduceBucket(channel, script, state) {
   const lines = new Lines(channel);
   for (const { key, values } of groups.all().sort((a, b) => compare(a.key, b.key))) {
     state.advance();
-    lines.value({ key, value: (await script.settled(call(key, values))) ?? null });
+    const value = await script.settled(call(key, values));
+    if (script.has('gather')) lines.raw(Buffer.from(encodeExact({ key, value }, 0)));
+    else lines.value({ key, value: value ?? null });
   }
   lines.flush();
   return groups.size;
@@ -72,7 +75,7 @@ async function receiveGroups(channel, state) {
   await receive(channel, (_source, raw) => {
     state.advance();
     const cut = raw.lastIndexOf(newline) + 1;
-    if (cut > 0) groups.addAll(decodeLines(Buffer.concat([...rest.splice(0), raw.subarray(0, cut)])));
+    if (cut > 0) groups.addAll(decodeExact(Buffer.concat([...rest.splice(0), raw.subarray(0, cut)])));
     if (cut < raw.length) rest.push(raw.subarray(cut));
   });
   return groups;

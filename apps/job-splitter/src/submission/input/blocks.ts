@@ -2,6 +2,7 @@ import { isUtf8 } from 'node:buffer';
 import { Fault, limits } from '@das/contracts';
 import { changesAsNumber } from '@das/input';
 import { getErrorMessage, isNestedDeeper } from '@das/kernel';
+import { keepPlain } from '../../shared/exact-items.js';
 import type { BlockBuilder, Block } from '../block-builder.js';
 
 /** The content of a line: `json` is a JSON value, and `text` is a string. `guessedJson` is a JSON value that may be meant as text. */
@@ -103,7 +104,7 @@ export class BlockCutter {
     checkJson(text, this.#line, this.place);
     if (this.kind === 'guessedJson' && changesAsNumber(text))
       throw createChangedNumberFault(text, this.#line, this.place);
-    return item;
+    return keepPlain(item);
   }
 }
 

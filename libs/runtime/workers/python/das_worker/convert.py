@@ -3,6 +3,7 @@ not be imported."""
 
 from __future__ import annotations
 
+import json
 import operator
 
 from .convert_tables import convert_frame, convert_numpy, convert_series
@@ -75,32 +76,30 @@ def find_conversion(kind: type, conversions: dict[tuple[str, str], Any]) -> Call
     return None
 
 
-def simplify(value: object, strict: bool) -> tuple[object, int]:
-    """Returns a copy that contains only types of JSON, and the number of replaced values. NaN and infinite numbers are
-    replaced by None, unless `strict` is set."""
-    replaced = 0
-
-    def copy(value: object) -> object:
-        nonlocal replaced
-        if isinstance(value, float):
-            if strict or abs(value) < INFINITY:
-                return value
-            replaced += 1
-            return None
-        if value is None or isinstance(value, (str, int)):
-            return value
-        if isinstance(value, dict):
-            return {copy_key(key): copy(member) for key, member in value.items()}
-        if isinstance(value, (list, tuple)):
-            return [copy(member) for member in value]
-        return copy(convert(value))
-
-    return copy(value), replaced
+def simplify(value: object, strict: bool) -> object:
+    """Returns a copy that contains only types of JSON. NaN becomes None, unless `strict` is set. Raises TypeError or
+    ValueError if the copy would lose something else."""
+    if isinstance(value, float):
+        if abs(value) == INFINITY:
+            raise ValueError('the result contains an infinite number, which JSON does not support; return it as str(x)')
+        return value if strict or value == value else None
+    if value is None or isinstance(value, (str, int)):
+        return value
+    if isinstance(value, dict):
+        copy = {to_key(key): simplify(member, strict) for key, member in value.items()}
+        if len(copy) < len(value):
+            raise TypeError("two keys of a result have the same text, as 1 and '1' do; return list(d.items()) instead")
+        return copy
+    if isinstance(value, (list, tuple)):
+        return [simplify(member, strict) for member in value]
+    return simplify(convert(value), strict)
 
 
-def copy_key(key: object) -> str | float | None:
+def to_key(key: object) -> str:
+    """Returns the text of a key in JSON."""
     while key is not None and not isinstance(key, (str, int, float)):
+        if isinstance(key, (list, tuple, dict, frozenset)):
+            message = 'a key of a result must be text or a number, not a %s; return list(d.items()) instead'
+            raise TypeError(message % type(key).__name__)
         key = convert(key)
-        if isinstance(key, (list, tuple, dict)):
-            raise TypeError('a key of a result must be text or a number, not a %s' % type(key).__name__)
-    return key
+    return key if isinstance(key, str) else json.dumps(key)

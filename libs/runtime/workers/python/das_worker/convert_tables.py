@@ -32,9 +32,10 @@ def convert_series(series: Any) -> dict[object, object]:
 
 
 def convert_frame(frame: Any) -> list[dict[object, object]]:
-    """Returns the rows. The index becomes columns, unless it consists of integers without a name, which only number
-    the rows. Raises TypeError if the names of the columns cannot be the keys of an object."""
-    has_labels = frame.index.names != [None] or frame.index.dtype.kind not in 'iu'
+    """Returns the rows. The index becomes columns, unless it has no name and only numbers the rows
+    from 0. Raises TypeError if the names of the columns cannot be the keys of an object."""
+    index = frame.index
+    has_labels = index.names != [None] or index.dtype.kind not in 'iu' or list(index) != list(range(len(index)))
     if frame.columns.nlevels > 1 or not frame.columns.is_unique:
         raise TypeError('the columns of a DataFrame are repeated or have several levels; give each one its own name')
     if any(name is not None and name in frame.columns for name in frame.index.names):

@@ -18,9 +18,10 @@ RESULT_BYTES_MAX = 16 * 1024 * 1024
 _results = {'most': RESULT_BYTES_MAX}
 SURROGATES = re.compile('[\ud800-\udfff]')
 _markers = {}
-# `replaced`: how many NaN or infinite numbers in the results of this part were replaced by null. `strict`: if True,
-# such numbers are not replaced, and the item fails.
-numbers: dict[str, Any] = {'strict': False, 'replaced': 0}
+# If `strict` is true, NaN fails its item instead of becoming null.
+numbers = {'strict': False}
+# The text of a key that may have been a number, a bool or None.
+CONVERTED_KEY = re.compile(r'"(?:-?\d[-+.e\d]*|true|false|null)":')
 
 
 _plain = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(',', ':'), default=convert)
@@ -55,7 +56,7 @@ def check_result(size: int) -> None:
 def encode(value: object) -> str:
     """Returns the JSON text of a value. Raises TypeError or ValueError with a message for the user."""
     try:
-        return ''.join(chunks(value, 0))
+        text = ''.join(chunks(value, 0))
     except (TypeError, ValueError) as fault:
         return encode_simplified(value, fault)
     except BaseException:
@@ -63,6 +64,24 @@ def encode(value: object) -> str:
         # these marks behind. They must be removed, or the next value could be rejected as circular.
         _markers.clear()
         raise
+    if '":' in text:
+        check_keys(value, text)
+    return text
+
+
+def check_keys(value: object, text: str) -> None:
+    """Raises TypeError if two keys, such as 1 and '1', have the same text. `text` is the JSON of the value."""
+    if CONVERTED_KEY.search(text):
+        simplify(value, strict=True)
+
+
+def describe_value(value: object) -> str:
+    """Returns a text of any item or key that is the same in every process, as far as the value has one."""
+    try:
+        return ''.join(chunks(value, 0))
+    except Exception:
+        _markers.clear()
+        return type(value).__name__
 
 
 def encode_simplified(value: object, fault: Exception) -> str:
@@ -71,24 +90,12 @@ def encode_simplified(value: object, fault: Exception) -> str:
     _markers.clear()
     if not str(fault).startswith(('Out of range float', 'keys must be')):
         raise fault
-    simpler, replaced = simplify(value, numbers['strict'])
+    simpler = simplify(value, numbers['strict'])
     try:
-        text = ''.join(chunks(simpler, 0))
+        return ''.join(chunks(simpler, 0))
     except BaseException:
         _markers.clear()
         raise
-    numbers['replaced'] += replaced
-    return text
-
-
-def report_replaced() -> None:
-    """Prints to the job's log how many numbers of the part were replaced by null."""
-    count, numbers['replaced'] = numbers['replaced'], 0
-    if count:
-        import sys
-
-        words = 'warning: %d NaN or infinite number%s in the results became null; use --set strict-json to reject such results'
-        print(words % (count, '' if count == 1 else 's'), file=sys.stderr)
 
 
 def forget_failed() -> None:
@@ -115,7 +122,7 @@ def why_not_json(thrown: Exception) -> str:
     replaced."""
     text = str(thrown)
     if isinstance(thrown, ValueError) and 'Out of range float' in text:
-        return 'the result contains NaN or Infinity, which JSON does not support'
+        return 'the result contains NaN, which JSON does not support'
     if isinstance(thrown, ValueError) and 'Circular reference' in text:
         return 'the result contains a circular reference'
     return text

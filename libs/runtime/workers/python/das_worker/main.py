@@ -19,7 +19,7 @@ from . import failures
 from .batches import map_command
 from .channel import U32, Channel, Closed, Message
 from .command import Command
-from .encode import limit_results, numbers, report_replaced
+from .encode import limit_results, numbers
 from .inspecting import inspect
 from .loading import load
 from .locks import Locks
@@ -127,7 +127,6 @@ class Worker:
         else:
             self.left = self.left or left_files.find()
         self.state.locks.end()
-        report_replaced()
         flush_prints()
         self.state.view[0] = head['to']
         self.channel.send_json(Message.ENDED, {**done, 'left': self.left} if self.left else done)

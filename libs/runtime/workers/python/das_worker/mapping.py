@@ -11,15 +11,16 @@ from das_sandbox.limits import allow_cpu
 from . import failures
 from .channel import Channel, Closed
 from .encode import (
+    check_keys,
     check_result,
     chunks,
-    decode_lines,
     encode_simplified,
     forget_failed,
     most_of_result,
     to_bytes,
     why_not_json,
 )
+from .exact import encode_exact
 from .outcomes import Outcome, to_failure, to_pairs, to_result
 from .pairs import Pairs, PairsError, join_buckets
 from .reporting import FLUSH_BYTES, FLUSH_S, Full, Reporter
@@ -101,7 +102,7 @@ class Mapper(Reporter):
     def run_block(self, count: int, block: bytes) -> None:
         """Maps the next `count` items. `block` contains them as JSON lines."""
         try:
-            items = decode_lines(block)
+            items = self.script.decode_items(block)
         except (ValueError, RecursionError, MemoryError):
             items = None
         if items is not None and len(items) == count:
@@ -119,7 +120,7 @@ class Mapper(Reporter):
     def _map_line(self, line: bytes) -> None:
         self.view[0] = self.at
         try:
-            [item] = decode_lines(line)
+            [item] = self.script.decode_items(line)
         except (ValueError, RecursionError, MemoryError) as thrown:
             return self.report(refuse_line(self.at, line, thrown))
         self._map((item,))
@@ -129,7 +130,8 @@ class Mapper(Reporter):
             return self._map_pairs(self.pairs, items)
         view, call, add, join, encode = self.view, self.call, self.lines.append, ''.join, chunks
         at, size, due_at, long, now = self.at, self.size, self.due_at, self.long, monotonic
-        record = self.records.add_result
+        record, streams, is_exact = self.records.add_result, self.script.streams, self.script.has('gather')
+        sources = streams.sources
         for item in items:
             # The position comes before the clock, so that the executor sees every item that can still start.
             view[0] = at
@@ -138,14 +140,19 @@ class Mapper(Reporter):
                 self._flush_or_end()
                 size, due_at = 0, self.due_at
             try:
+                streams.item = item
+                if sources:
+                    streams.enter()
                 value = call(item)
                 kind = type(value)
                 if kind is GENERATOR or kind is ASYNC_GENERATOR:
                     value = self.script.drain(value)
                 try:
-                    line = join(encode(value, 0))
+                    line = encode_exact(value) if is_exact else join(encode(value, 0))
                 except (TypeError, ValueError) as fault:
                     line = encode_simplified(value, fault)
+                if '":' in line and not is_exact:
+                    check_keys(value, line)
                 length = len(line)
                 if length > long:
                     self.at, self.size = at, size
@@ -165,12 +172,15 @@ class Mapper(Reporter):
         self.at, self.size = at, size
 
     def _map_pairs(self, pairs: Pairs, items: Iterable[object]) -> None:
-        call = self.call
+        call, streams = self.call, self.script.streams
         for item in items:
             self.view[0] = self.at
             if monotonic() >= self.due_at or pairs.full:
                 self._flush_or_end()
             try:
+                streams.item = item
+                if streams.sources:
+                    streams.enter()
                 lines = pairs.add(call(item))
             except BaseException as thrown:
                 self._fail(thrown, item)

@@ -17,7 +17,8 @@ from das_sandbox.limits import allow_cpu
 from . import failures
 from .command import Command, Hopeless
 from .command_mapper import SKIPPED, CommandMapper
-from .encode import decode_lines, encode
+from .encode import encode
+from .exact import encode_exact
 from .items import Refused
 from .mapping import ASYNC_GENERATOR, GENERATOR, refuse_line, text_of, to_checked_result, to_thrown
 from .outcomes import Outcome, to_failure, to_pairs
@@ -103,6 +104,7 @@ class ScriptItems:
         self._function = script.functions['map']
         self._extra = (script.params,) if wants_params(self._function, 1) else ()
         self._is_async = is_async(self._function) or inspect.isasyncgenfunction(self._function)
+        self._to_line = encode_exact if script.has('gather') else encode
         self._pairs = Pairs(script, head['buckets']) if head['buckets'] else None
         assert 'overlap' in head
         self._base, self._threads = head.get('base'), head['overlap']['runningMax']
@@ -122,7 +124,7 @@ class ScriptItems:
     def start(self, number: int) -> Running:
         line = self._waiting.popleft() if self._base is None else b'%d' % (self._base + number)
         try:
-            [item] = decode_lines(line)
+            [item] = self._script.decode_items(line)
         except (ValueError, RecursionError, MemoryError) as thrown:
             return end_at_once(self.loop, record(self._state, number, refuse_line(number, line, thrown)))
         cleanup, files, output = ExitStack(), self._script.files, self._state.output
@@ -160,6 +162,7 @@ class ScriptItems:
 
     def _encode(self, number: int, item: object, value: object) -> Outcome:
         try:
+            self._script.streams.check()
             with self._encoding:
                 outcome = self._to_outcome(self._script.drain(value) if type(value) is ASYNC_GENERATOR else value)
         except BaseException as thrown:
@@ -168,7 +171,7 @@ class ScriptItems:
 
     def _to_outcome(self, value: object) -> Outcome:
         if self._pairs is None:
-            return to_checked_result(encode(list(value) if type(value) is GENERATOR else value))
+            return to_checked_result(self._to_line(list(value) if type(value) is GENERATOR else value))
         self._pairs.add(value)
         return to_pairs(1, self._pairs.take())
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 from .channel import Closed
 from .encode import encode, to_bytes
+from .exact import encode_exact, is_plain
 from .keys import bucket_of, canonical
 
 TYPE_CHECKING = False
@@ -76,14 +77,17 @@ class Pairs:
         return key if type(key) is str else (canonical(key),)
 
     def _write(self, pairs: list[object]) -> list[tuple[int, str]]:
-        lines = []
-        for key, value in map(checked, pairs):
-            bucket, start = self._head(key)
-            lines.append((bucket, start + encode(value) + ']'))
+        lines = [self._to_line(key, value) for key, value in map(checked, pairs)]
         for bucket, line in lines:
             self._lines.setdefault(bucket, []).append(line)
             self._bytes += len(line)
         return lines
+
+    def _to_line(self, key: object, value: object) -> tuple[int, str]:
+        bucket, start = self._head(key)
+        if (type(key) is str or is_plain(key)) and is_plain(value):
+            return bucket, start + encode(value) + ']'
+        return bucket, encode_exact([key, value], 0)
 
     def _head(self, key: object) -> tuple[int, str]:
         """Returns the bucket of a key, and the beginning of the JSON line for its pairs. Both are cached, because keys
@@ -114,8 +118,7 @@ class Pairs:
         groups, self._groups = self._groups, {}
         try:
             for key, values in groups.values():
-                bucket, start = self._head(key)
-                line = start + encode(combine(key, values)) + ']'
+                bucket, line = self._to_line(key, combine(key, values))
                 self._lines.setdefault(bucket, []).append(line)
         except Closed:
             raise

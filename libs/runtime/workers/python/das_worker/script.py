@@ -12,8 +12,11 @@ import types
 from . import child_imports, failures, objects, retrying
 from .channel import Closed
 from .definitions import FUNCTIONS, MAP_ALIAS, find_names, read_source
+from .encode import decode_lines
+from .exact import decode_exact
 from .files import open_files
 from .output_folder import find_output_dir
+from .streams import Streams
 from .workspace import avoid_listing_home, check_unchanged, enter_folder, find_code_folder
 
 TYPE_CHECKING = False
@@ -39,6 +42,7 @@ class Script:
         if 'workspace' in head:
             avoid_listing_home()
         self.das = make_das(head, state)
+        self.streams = self.das._streams = Streams(state.view)
         self._records = state.records
         self._loop = None
         sys.modules[MODULE] = self.module
@@ -50,9 +54,11 @@ class Script:
         linecache.cache[name] = (len(text), None, text.splitlines(True), name)
         self._children = child_imports.ChildImports(head, text, self.module)
         enter_folder(head)
-        exec(compile(text, name, 'exec', dont_inherit=True), self.module.__dict__)
+        code = compile(text, name, 'exec', dont_inherit=True)
+        self.streams.load(lambda: exec(code, self.module.__dict__))
         check_unchanged(head, self.module)
         self.functions = defined_functions(self.module, text, head)
+        self.decode_items = decode_exact if self.has('split') else decode_lines
 
     def has(self, name: str) -> bool:
         return callable(self.functions[name])
@@ -64,6 +70,7 @@ class Script:
             # The dict stays the same, so that `from das import context` never shows the values of an earlier job.
             self.das.context.clear()
             self.das.context.update(head.get('context', {}))
+        self.streams.begin(head)
         self.das.job = head['job']
         self.das.part = head['part']
         self.das.attempt = head['attempt']

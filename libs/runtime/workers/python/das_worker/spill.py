@@ -5,8 +5,8 @@ from __future__ import annotations
 import heapq
 import os
 
-from .encode import decode_lines
-from .keys import order
+from .exact import decode_exact
+from .keys import normal, order
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -99,8 +99,8 @@ def merged(spill: Spill) -> Iterable[tuple[Any, bytes, JsonObject]]:
 
 def ordered(spill: Spill, source: int) -> Iterator[tuple[Any, bytes, JsonObject]]:
     for block in spill.blocks(source, MERGE_READ_BYTES):
-        for line, parsed in zip(block[:-1].split(b'\n'), decode_lines(block)):
-            yield order(parsed['key']), line, parsed
+        for line, parsed in zip(block[:-1].split(b'\n'), decode_exact(block)):
+            yield order(normal(parsed['key'])), line, parsed
 
 
 class Results:
@@ -121,4 +121,4 @@ class Results:
             return
         for source in self._spill.sources:
             for block in self._spill.blocks(source):
-                yield from decode_lines(block)
+                yield from decode_exact(block)

@@ -8,8 +8,9 @@ import hashlib
 import threading
 
 from .channel import Channel, Closed, Message
-from .convert import unpack_table
-from .encode import encode, to_bytes
+from .convert import INFINITY, unpack_table
+from .encode import to_bytes
+from .exact import encode_exact
 from .steps import call_with_params
 
 TYPE_CHECKING = False
@@ -162,7 +163,7 @@ def split(channel: Channel, script: Script, state: State, items_max: int | None)
         with Blocks(channel, stored) as blocks:
             for item in elements:
                 state.advance()
-                blocks.add(to_bytes(encode(item)))
+                blocks.add(to_bytes(encode_exact(item, INFINITY)))
                 if blocks.items == items_max:
                     break
             blocks.finish()

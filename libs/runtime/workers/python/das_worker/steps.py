@@ -6,8 +6,9 @@ from __future__ import annotations
 from . import failures
 from .channel import Channel, Message
 from .convert import unpack_table
-from .encode import check_result, decode_lines, encode, to_bytes
-from .keys import canonical, order
+from .encode import check_result, encode, to_bytes
+from .exact import decode_exact, encode_exact
+from .keys import canonical, normal, order
 from .mapping import describe
 from .reporting import FLUSH_BYTES
 from .script import is_async, wants_params
@@ -64,12 +65,17 @@ def reduce_bucket(channel: Channel, script: Script, state: State) -> int:
     groups = grouped(channel, state)
     call = script.caller('reduce', 2)
     lines = Lines(channel)
-    for key, values in sorted(groups.values(), key=lambda group: order(group[0])):
+    for key, values in sorted(groups.values(), key=lambda group: order(normal(group[0]))):
         state.advance()
+        script.streams.item = key
+        script.streams.enter()
         value = call(key, values)
         if hasattr(value, '__next__') or hasattr(value, '__anext__'):
             value = script.drain(value)
-        lines.value({'key': key, 'value': value})
+        if script.has('gather'):
+            lines.raw(to_bytes(encode_exact({'key': key, 'value': value}, 0)))
+        else:
+            lines.value({'key': normal(key), 'value': value})
     lines.flush()
     return len(groups)
 
@@ -86,7 +92,7 @@ def grouped(channel: Channel, state: State) -> dict[object, tuple[object, list[o
             return
         block = b''.join(rest) + raw[:cut]
         rest[:] = [raw[cut:]]
-        for key, value in decode_lines(block):
+        for key, value in decode_exact(block):
             name = key if type(key) is str else (canonical(key),)
             known = groups.get(name)
             if known is None:
@@ -109,6 +115,7 @@ def gather(channel: Channel, script: Script, head: GatherHead) -> int:
             count = spill.lines
         else:
             results = Results(spill, head['keyed'])
+            script.streams.enter()
             count = write_result(script, lines, script.caller('gather', 1)(results))
         lines.flush()
         return count

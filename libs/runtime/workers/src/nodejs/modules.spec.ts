@@ -125,6 +125,14 @@ exports.map = (n) => results[n];`;
     expect(kinds).toEqual(['Buffer', 'Float32Array', 'Blob', 'Array Iterator']);
     expect(lines).toEqual(['[{"type":"Buffer","data":[1]},{"0":1},"1970-01-01T00:00:00.000Z"]']);
   });
+
+  it('includes an instance of a class if the job requires strict JSON', async () => {
+    const text = `class User { password = 'secret'; }
+exports.map = (n) => [{ users: [new User()] }, [{ ...new User() }, new Date(0), Object.create(null)]][n];`;
+    const { worker } = await load({ language: 'javascript', filename: 'job.js', text, strictJson: true });
+    const { failures } = await runPart(worker, mapRange(0, 2));
+    expect(failures).toMatchObject([{ item: 0, message: expect.stringContaining('an instance of User') }]);
+  });
 });
 
 describe('an error outside the running function', () => {

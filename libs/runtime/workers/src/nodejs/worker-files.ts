@@ -16,6 +16,7 @@ const modules = [
   'contexts',
   'encode',
   'ending',
+  'exact',
   'failures',
   'files',
   'formats',

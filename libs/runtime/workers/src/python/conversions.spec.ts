@@ -22,7 +22,7 @@ values = [
     [day, datetime.datetime(2024, 2, 29, 1, 2, tzinfo=datetime.timezone.utc), decimal.Decimal("0.10")],
     [uuid.UUID(int=1), pathlib.Path("a") / "b", Point(1, day)],
     {Index(): 1, day: 2, "plain": 3},
-    {"n": [nan, 1.5, {"x": -float("inf")}]},
+    {"n": [nan, 1.5, {"x": nan}]},
     {1, 2},
     Basket(),
 ]
@@ -33,13 +33,13 @@ describe('the results of a Python script', () => {
   const { load } = useWorkers(benchHarness);
 
   const run = async (strictJson: boolean) => {
-    const { worker, prints } = await load({ ...createPythonJob(script), strictJson });
+    const { worker } = await load({ ...createPythonJob(script), strictJson });
     const { lines, failures } = await runPart(worker, mapRange(0, 7));
-    return { lines, failed: failures.map(({ item }) => item), prints };
+    return { lines, failed: failures.map(({ item }) => item) };
   };
 
-  it('become JSON if their types are documented, and the log has the number of NaN and infinite values that became null', async () => {
-    const { lines, failed, prints } = await run(false);
+  it('become JSON if their types are documented, and NaN becomes null', async () => {
+    const { lines, failed } = await run(false);
     expect(lines).toEqual([
       '[[1.5],7]',
       '["2024-02-29","2024-02-29T01:02:00+00:00","0.10"]',
@@ -48,12 +48,22 @@ describe('the results of a Python script', () => {
       '{"n":[null,1.5,{"x":null}]}',
     ]);
     expect(failed).toEqual([5, 6]);
-    while (!prints().includes('\n')) await new Promise(setImmediate);
-    expect(prints()).toContain('warning: 2 NaN or infinite numbers in the results became null');
   });
 
-  it('fail for NaN and infinite values if the job requires strict JSON', async () => {
+  it('fail for NaN if the job requires strict JSON', async () => {
     expect((await run(true)).failed).toEqual([4, 5, 6]);
+  });
+
+  it.each([
+    ['[1, float("inf")]', 'str(x)'],
+    ['[{1: "a", "1": "b"}]', 'the same text'],
+    ['{None: 1, "null": 2}', 'the same text'],
+    ['{(1, 2): 3}', 'a key of a result must be text or a number, not a tuple'],
+  ])('fail if JSON would lose a part of %s', async (value, cause) => {
+    const { worker } = await load(createPythonJob(`def map(_): return ${value}`));
+    expect((await runPart(worker, mapRange(0, 1))).failures).toMatchObject([
+      { message: expect.stringContaining(cause) },
+    ]);
   });
 
   describe('with numpy and pandas', () => {
@@ -67,7 +77,9 @@ describe('the results of a Python script', () => {
       'np.array([(1, 2)], [("a", "i4"), ("b", "f8")])': '[{"a":1,"b":2.0}]',
       'np.ma.array([1, 2], mask=[0, 1])': '[1,null]',
       'frame[["n", "x"]].max()': '{"n":2.0,"x":1.0}',
-      'frame[frame.n > 1]': '[{"k":"b","n":2,"x":1.0}]',
+      'frame[frame.n > 1]': '[{"index":1,"k":"b","n":2,"x":1.0}]',
+      'frame[frame.n > 1].reset_index(drop=True)': '[{"k":"b","n":2,"x":1.0}]',
+      'pd.DataFrame({"n": [1, 2]}, index=[2020, 2021])': '[{"index":2020,"n":1},{"index":2021,"n":2}]',
       'frame.groupby("k")[["n"]].sum()': '[{"k":"a","n":1},{"k":"b","n":2}]',
       'frame[["n"]].agg(["max"])': '[{"index":"max","n":2}]',
       '[pd.NaT, pd.NA, pd.Timestamp("2024-02-29"), frame.columns]': '[null,null,"2024-02-29T00:00:00",["k","n","x"]]',
