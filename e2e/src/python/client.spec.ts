@@ -11,6 +11,10 @@ describe('das_node on the debian Python', () => {
 
   it('passes its tests', () => runPytest(listTests('connection', 'failures', 'map', 'modules', 'values', 'visible')));
 
+  it('gives each call its own random numbers', () => runPytest(listTests('random')));
+
+  it('fails where a call would lose a value or a file', () => runPytest(listTests('losses')));
+
   it('starts its workers as multiprocessing does', () => runPytest([...listTests('start'), '-k', 'spawn or lock']));
 
   it('passes large values through shared memory', () => runPytest(listTests('shared_memory')));

@@ -135,3 +135,8 @@ def test_calls_write_to_a_memmap_as_with_loky(tmp_path, size):
     output = numpy.memmap(tmp_path / 'output', float, 'w+', shape=size)
     Parallel(n_jobs=2)(delayed(write)(output, position) for position in range(4))
     assert list(output[:4]) == [1, 2, 3, 4]
+
+
+def test_a_write_to_a_large_array_fails_as_with_loky():
+    with pytest.raises(ValueError, match='read-only'):
+        Parallel(n_jobs=2)(delayed(numpy.ndarray.fill)(array, 1) for array in [numpy.zeros(200_000)] * 2)

@@ -44,6 +44,7 @@ def resolve(openapi, schema):
 
 def check_model(openapi, model, schema):
     schema = resolve(openapi, schema)
+    types = {str: 'string', int: 'integer', bool: 'boolean', list[str]: 'array', dict[str, int]: 'object'}
     assert model.__required_keys__ <= set(schema['required'])
     for name, kind in typing.get_type_hints(model).items():
         field = resolve(openapi, schema['properties'][name])
@@ -55,7 +56,7 @@ def check_model(openapi, model, schema):
                 key for one in variants for key in one['properties']
             }
         else:
-            assert field['type'] == {str: 'string', int: 'integer', bool: 'boolean', list[str]: 'array'}[kind], name
+            assert field['type'] == types[kind], name
 
 
 def test_the_models_agree_with_the_openapi_document(openapi):

@@ -99,11 +99,14 @@ def test_a_result_that_does_not_fit_is_stored(cluster, downloads):
     assert len(downloads) >= 2
 
 
-def test_the_call_of_a_killed_worker_runs_again_and_its_first_result_is_freed(pool, tmp_path):
-    inbox = pool.submit(get_inbox).result(TIMEOUT)
-    numpy.testing.assert_equal(pool.submit(make_array_and_die_once, tmp_path / 'died').result(TIMEOUT), make_array(0))
-    assert (tmp_path / 'died').exists()
-    wait_until(lambda: pool.submit(abs, 1).result(TIMEOUT) and os.stat(to_path(inbox)).st_blocks == 0)
+def test_the_retry_of_a_killed_call_returns_its_array_and_its_first_result_is_freed(cluster, tmp_path):
+    with Executor(1, retries=1) as pool:
+        inbox = pool.submit(get_inbox).result(TIMEOUT)
+        result = pool.submit(make_array_and_die_once, tmp_path / 'died').result(TIMEOUT)
+        numpy.testing.assert_equal(result, make_array(0))
+        assert (tmp_path / 'died').exists()
+        del result
+        wait_until(lambda: pool.submit(abs, 1).result(TIMEOUT) and os.stat(to_path(inbox)).st_blocks == 0)
 
 
 def test_cancelled_calls_leave_no_shared_memory(pool):

@@ -30,7 +30,7 @@ from ._client.pools.pool import Pool
 from ._client.pools.results import Results, format_table
 from ._client.pools.shares import Shares
 from ._client.pools.tally import Tally, create_bar
-from ._transfer.picklers import Ref
+from ._transfer.picklers import Ref, SharedPickler
 from .errors import DasError, publish
 
 if TYPE_CHECKING:
@@ -187,7 +187,7 @@ class Cluster:
         Do not change it in your program either. The cluster deletes a value that is no longer in use, and the next
         call that needs the value uploads it again from the memory of your original arrays.
         """
-        return Ref(encode(value, self._get_objects(self._mode), time.monotonic(), 0))
+        return Ref(encode(value, self._get_objects(self._mode), time.monotonic(), 0, kind=SharedPickler))
 
     def run(
         self,

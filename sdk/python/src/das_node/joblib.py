@@ -136,4 +136,6 @@ def _run_batch(batch: Callable[[], Any]) -> Any:
     return batch()
 
 
+# joblib's users write to an array for its caller, which works with threads and with `n_jobs=1`.
+_run_batch.has_read_only_arrays = True  # type: ignore[attr-defined]
 register_parallel_backend('das', DasBackend)

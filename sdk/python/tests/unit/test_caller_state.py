@@ -53,12 +53,6 @@ class SentStateTest(ClientTest):
         Path('site-packages').mkdir(exist_ok=True)
         Path('site-packages', f'{name}.py').write_text(text)
 
-    def test_a_random_generator_in_a_variable_warns(self):
-        Path('sim.py').write_text('import random\nstate = [random.Random()]\ndef draw(): return state[0].random()')
-        self.assertIn('random generator in sim.state,', self.run_program('import sim; send(sim.draw)'))
-        self.assertIn('generator in rng,', self.run_program('import random; rng = random.Random(); send(lambda: rng)'))
-        self.assertEqual(self.run_program('from random import random; send(lambda: random())'), '')
-
     def test_a_worker_can_lack_the_library_of_a_setting(self):
         self.install('matplotlib', 'class Cycler: pass\nrcParamsDefault, rcParams = {}, {"cycle": Cycler()}')
         self.run_program(

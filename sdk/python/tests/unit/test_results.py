@@ -16,7 +16,7 @@ TIMEOUT = 30
 
 
 def run_item(number, text):
-    (function, *_), (args, kwargs) = (wire.decode(part, None) for part in text.split())
+    (function, *_), (args, kwargs) = (wire.decode(part, None) for part in text.split()[:2])
     try:
         return {'item': number, 'value': wire.encode_inline(pickle.dumps(function(*args, **kwargs)))}
     except ZeroDivisionError as error:

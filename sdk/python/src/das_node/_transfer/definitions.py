@@ -6,7 +6,7 @@ Each variable is pickled separately, so that a worker can see which ones have ch
 from __future__ import annotations
 
 import sys
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterator
 from enum import Enum
 from types import CodeType, FunctionType, ModuleType
 from typing import Any, NamedTuple, Optional
@@ -14,10 +14,11 @@ from zlib import crc32
 
 from das_node.errors import DasError, warn
 
-from .namespace import MAIN, Key, get_main_globals, read, read_variable, warn_of_variable
+from .namespace import MAIN, Key, get_main_globals, read, read_variable
 from .reducers import has_name
 from .stamps import ATOMS, CONTAINERS, is_same, take_stamp
-from .variables import is_in_program, is_sent, list_used
+from .unsent import Unsent
+from .variables import find_assigners, is_in_program, is_sent, list_used
 
 # These let relative imports work, and let a process that a call spawns import the script.
 MAIN_KEYS = ((MAIN, '__file__'), (MAIN, '__package__'))
@@ -37,6 +38,8 @@ class Encoded(NamedTuple):
     snapshot: Snapshot | None = None
     # For a call: the arguments that can name paths.
     texts: tuple[str, ...] = ()
+    # For a function: the name from which the random numbers of its calls derive.
+    stream: str = '0'
 
 
 Encode = Callable[[object, 'Snapshot', Optional[Key]], Encoded]
@@ -88,7 +91,7 @@ class Snapshot:
             self._manifests[needs] = self._create_manifest(needs)
         return self._manifests[needs]
 
-    def _create_manifest(self, needs: Iterable[Key]) -> Encoded | None:
+    def _create_manifest(self, needs: tuple[Key, ...]) -> Encoded | None:
         found, queue = {}, list(needs)
         for key in queue:
             if key not in found:
@@ -98,26 +101,30 @@ class Snapshot:
         keys = sorted((key for key in found if found[key].text), key=lambda key: (_is_object(read(key)), key))
         if not keys:
             return None
+        if self._join_sharing([key for key in keys if key[0] == MAIN]):
+            self._entries.clear()
+            return self._create_manifest(needs)
         manifest = self._encode([(key, found[key].text) for key in keys], self, None)
         objects = (digest for part in (manifest, *found.values()) for digest in part.objects)
         code = tuple(code for entry in found.values() for code in entry.code)
-        self._warn_of_sharing([key for key in keys if key[0] == MAIN and key not in self._leaders])
         return Encoded(manifest.text, tuple(dict.fromkeys(objects)), code)
 
-    def _warn_of_sharing(self, keys: list[Key]) -> None:
-        """Each of these variables has its own pickle, so an object without a name arrives once in each."""
+    def _join_sharing(self, keys: list[Key]) -> bool:
+        """Gives one pickle to variables that contain the same object without a name. Returns whether it has found any."""
+        has_joined = False
         owners: dict[int, Key] = {}
         holders = [key for key in keys if _is_object(read(key))]
         for key in holders if len(holders) > 1 else ():
             if key not in self._parts:
                 named = {id(value) for name, value in list(get_main_globals().items()) if name[:2] != '__'}
                 self._parts[key] = {id(part): part for part in _list_unnamed(read(key), named)}
-            for other in {owners.setdefault(part, key) for part in self._parts[key]} - {key}:
-                if read(other) is not read(key):
-                    warn(
-                        f'the global variables {other[1]} and {key[1]} share an object, but calls get a copy in each. '
-                        'If a call changes that object, create both variables in an initializer'
-                    )
+            for other in sorted({owners.setdefault(part, key) for part in self._parts[key]}):
+                leader, joining = (self._leaders.get(one, one) for one in (other, key))
+                if leader != joining and read(other) is not read(key):
+                    members = [member for member in self._leaders if self._leaders[member] == joining]
+                    self._leaders.update(dict.fromkeys([joining, *members], leader))
+                    has_joined = True
+        return has_joined
 
     def _get_entry(self, key: Key) -> Encoded:
         """Returns a variable. Its text is empty if it is not sent."""
@@ -148,19 +155,24 @@ class Snapshot:
         except DasError:
             raise
         except Exception as error:
-            # The calls may never use the variable, or the initializer may set it.
-            warn_of_variable(key, error)
-            return Encoded('')
+            return self._encode_unsent(key, error)
         finally:
             self._open.pop()
         return self._encode_entry(key)
 
-    def warn_of_generator(self) -> None:
-        """Warns that the variable that is being pickled is a random generator, or contains one."""
-        warn(
-            f'each worker gets a copy of the random generator in {".".join(self._open[-1]).removeprefix(f"{MAIN}.")}, '
-            'so calls can draw the same numbers. Create the generator in the call, from a seed that you pass'
-        )
+    def _encode_unsent(self, key: Key, error: Exception) -> Encoded:
+        """The calls may never use the variable, or the initializer may set it. The import of a module creates its own."""
+        if key[0] == MAIN:
+            warn(f'calls do not get the global variable {key[1]}: {error}. Create its value in an initializer')
+            return Encoded('')
+        # A function that the calls use can create the value in each worker, as it has done here.
+        if all((key[0], name) in self._entries for name in find_assigners(key)):
+            return Encoded('')
+        return self._encode({key[1]: Unsent(key, str(error)), '__file__': ''}, self, key)
+
+    def name_variable(self) -> str:
+        """Returns the name of the variable that is being pickled, or an empty text."""
+        return '.'.join(self._open[-1]) if self._open else ''
 
     def is_in_module(self, module: object) -> bool:
         """Returns whether a variable of this module is being pickled. The worker then imports the module."""

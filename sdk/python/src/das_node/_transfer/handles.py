@@ -9,7 +9,7 @@ from contextlib import suppress
 from multiprocessing import current_process
 from typing import Any
 
-from das_node.errors import warn
+from .wire import PROTOCOL
 
 # This variable is only in the workspace manifest of a job. So neither the cluster nor a remote worker gets the key of `multiprocessing`.
 KEY_VARIABLE = 'DAS_MULTIPROCESSING_KEY'
@@ -82,16 +82,10 @@ def _reduce_mapped(numpy: Any, array: Any, is_workspace_job: bool) -> tuple[Any,
         return None
     path, is_writable = _find_file(whole) if is_workspace_job else None, array.flags.writeable
     if path is None:
-        if is_writable:
-            reason, step = (
-                ('has no name', 'Map a named file')
-                if is_workspace_job
-                else ('is outside the sandbox', 'Use sandbox=False')
-            )
-            warn(
-                f"calls get a copy of a numpy.memmap whose file {reason}, so their writes are lost. {step}, or mode='r'"
-            )
-        return None
+        # The writes to a copy would be lost.
+        copy = numpy.ascontiguousarray(array).view(numpy.ndarray)
+        copy.flags.writeable = False
+        return copy.__reduce_ex__(PROTOCOL)  # type: ignore[no-any-return]
     layout = (array.shape, array.dtype, array.ctypes.data - whole.ctypes.data, array.strides)
     return _map_file, (path, 'r+' if is_writable else 'r', whole.offset, whole.nbytes, type(array), layout)
 

@@ -2,22 +2,17 @@
 
 from __future__ import annotations
 
-import sys
-import warnings
-from functools import cache
 from typing import Any, Optional
 
-from das_node.errors import DasWarning, warn
+from das_node.errors import warn
 
-from . import internals, reports
+from . import reports
 from .namespace import MAIN, Key, get_main_globals, list_received, read
 from .stamps import is_same, take_stamp
 
 Stamps = dict[Key, Optional[list[Any]]]
 # The ID of a pool, and a variable that a call has changed. None says that the pool has a new worker.
 StateChange = tuple[str, Optional[str]]
-
-SEED_WARNING = 'calls do not get the seed of numpy.random. Pass a seed to each call, or set one in an initializer'
 
 # In the caller: a variable that the worker of a pool has changed, by the ID of the pool.
 _changed: dict[str, str] = {}
@@ -27,7 +22,6 @@ class Watch:
     """What a worker still looks for. It reports each finding once, and its later calls cost nothing."""
 
     def __init__(self) -> None:
-        self.is_seed_expected = False
         # Only a pool with one worker has an ID. In other pools, a call cannot rely on the changes of an earlier one.
         self.pool: str | None = None
 
@@ -46,9 +40,6 @@ class Watch:
 
     def check(self, before: Stamps) -> None:
         """Reports what a call has done."""
-        if self.is_seed_expected and _has_drawn_unseeded():
-            self.is_seed_expected = False
-            warnings.warn(SEED_WARNING, DasWarning, stacklevel=1)
         changed = next((key for key in before if not is_same(before[key], _take_stamp(key))), None)
         if self.pool and changed:
             reports.add_state_change((self.pool, '.'.join(changed).removeprefix(f'{MAIN}.')))
@@ -70,26 +61,3 @@ def read_state_changes(state_changes: list[StateChange]) -> None:
             _changed[pool] = variable
         elif lost := _changed.pop(pool, None):
             warn(f'the worker was replaced, so any changes of earlier calls to the global variable {lost} are lost')
-
-
-def is_numpy_seeded() -> bool:
-    """Returns whether this process has called `numpy.random.seed`, which removes the initial sequence of seeds."""
-    generator = internals.find_bit_generator()
-    return generator is not None and internals.get_seed_sequence(generator) is None
-
-
-def _has_drawn_unseeded() -> bool:
-    generator = internals.find_bit_generator()
-    if type(generator).__name__ != 'MT19937' or is_numpy_seeded():
-        return False
-    return _read_position(generator) != _compute_start(internals.get_seed_sequence(generator))
-
-
-@cache
-def _compute_start(seeds: object) -> tuple[int, int]:
-    return _read_position(sys.modules['numpy.random'].MT19937(seeds))
-
-
-def _read_position(generator: Any) -> tuple[int, int]:
-    state = generator.state['state']
-    return state['pos'], state['key'][0]

@@ -23,15 +23,22 @@ IS_WORKSPACE_JOB = os.path.exists(os.path.join(BUNDLE_FOLDER, ORIGINS))
 LOCKS = {type(create()): create for create in (threading.Lock, threading.RLock)}
 
 
-def update(owner: Any, key: tuple[str, str], new: Any, caller_file: str) -> None:
-    """`owner` is the module or the class with the variable. `caller_file` is the caller's `__file__` of the module."""
+def update(owner: Any, key: tuple[str, str], new: Any, caller_file: str, *, has_generator: bool) -> None:
+    """`owner` is the module or the class with the variable. `caller_file` is the caller's `__file__` of the module.
+
+    A value with a random generator is always taken, because the state of the worker's own one depends on earlier calls.
+    """
     name = key[1].rpartition('.')[2]
     old = getattr(owner, name, None)
     own_file = getattr(sys.modules[key[0]], '__file__', None) or ''
     is_bundled = own_file.startswith(BUNDLE_FOLDER)
     # In a sandbox, a path that the module derives from `__file__` begins with another folder.
     folders = (BUNDLE_FOLDER, caller_file.removesuffix(own_file[len(BUNDLE_FOLDER) :])) if is_bundled else ('', '')
-    if hasattr(owner, name) and (old is new or (type(old) is type(new) and _are_equal(old, new, *folders))):
+    if (
+        not has_generator
+        and hasattr(owner, name)
+        and (old is new or (type(old) is type(new) and _are_equal(old, new, *folders)))
+    ):
         return
     if IS_WORKSPACE_JOB or is_bundled or callable(new):
         _replace(owner, name, old, new)

@@ -12,12 +12,14 @@ from functools import lru_cache
 from importlib import resources
 from importlib.machinery import PathFinder
 from importlib.util import find_spec
+from operator import is_not
 from pathlib import Path
 from types import CodeType, ModuleType
 from typing import Any, Literal, NamedTuple, Union
 
 from .bundle import ENTRY, Bundle
 from .private_files import refuse_private, select_environment_files, select_private
+from .sources import list_specs
 
 Modules = Union[Sequence[Union[ModuleType, str, Path]], Literal['auto']]
 # Gets the files of a project by their names. Returns the text of the entry, and the other files of the bundle.
@@ -36,6 +38,7 @@ class Cached(NamedTuple):
     stamps: object
     described: Mapping[str, bytes]
     bundle: Bundle
+    specs: list[object]
 
 
 class Project:
@@ -80,7 +83,7 @@ class Project:
         if time.monotonic() < self._trusted_until:
             return False
         self._trusted_until = time.monotonic() + CHECK_PAUSE * len(cached.watched)
-        return cached.stamps != _stamp(cached.watched)
+        return cached.stamps != _stamp(cached.watched) or any(map(is_not, cached.specs, list_specs(cached.watched)))
 
     def _read(self, key: object, described: Mapping[str, bytes]) -> Cached:
         units, more = self._find_units(), (self._list_included or dict)()
@@ -90,7 +93,7 @@ class Project:
         stamps = _stamp(watched)
         entry, contents = self._arrange(files)
         bundle = Bundle({**contents, **described, **_read_own_files(), ENTRY: entry}, ENTRY)
-        return Cached(key, watched, stamps, described, bundle)
+        return Cached(key, watched, stamps, described, bundle, list_specs(watched))
 
     def _select_files(self, unit: Path, included: Mapping[str, Path]) -> list[tuple[str, Path]]:
         files = list(self._list_files(unit))

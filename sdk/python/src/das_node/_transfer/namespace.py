@@ -16,9 +16,8 @@ from importlib import import_module
 from types import ModuleType
 from typing import Any
 
-from das_node.errors import warn
-
 from . import wire
+from .unsent import Unsent
 
 MAIN = '__main__'
 # The name of a module, and the name of a variable in it. The attribute of a class is `Class.attribute`.
@@ -31,6 +30,8 @@ kept: dict[str, Any] = {}
 _texts: dict[Key, str] = {}
 # How often the caller has replaced the value of a variable.
 changes = 0
+# An initializer is the way to set a variable that cannot travel.
+has_initializer = False
 _pending: dict[Key, str] = {}
 _lock = threading.RLock()
 
@@ -142,6 +143,7 @@ def _define(key: Key) -> None:
 
 
 def _define_in_module(key: Key, text: str) -> None:
+    from . import streams
     from .module_variables import update
 
     try:
@@ -149,22 +151,15 @@ def _define_in_module(key: Key, text: str) -> None:
     except ImportError:
         # The code may import the module only on a path that this call does not take.
         return
+    owner, received = reduce(getattr, key[1].split('.')[:-1], module), streams.received
     try:
         values = _decode(text)
-        update(reduce(getattr, key[1].split('.')[:-1], module), key, values[key[1]], values['__file__'])
     except Exception as error:
-        warn_of_variable(key, error)
-
-
-def warn_of_variable(key: Key, error: Exception) -> None:
-    """Warns that a value cannot be pickled or unpickled."""
-    if key[0] == MAIN:
-        warn(f'calls do not get the global variable {key[1]}: {error}. Create its value in an initializer')
-    else:
-        warn(
-            f'calls do not get your value of {".".join(key)}: {error}. They use the value from their own import. '
-            'If your program changes it, repeat that in an initializer'
-        )
+        values = {key[1]: Unsent(key, str(error)), '__file__': ''}
+    if type(values[key[1]]) is not Unsent:
+        update(owner, key, values[key[1]], values['__file__'], has_generator=streams.received > received)
+    elif not has_initializer:
+        setattr(owner, key[1].rpartition('.')[2], values[key[1]])
 
 
 class _Unpickler(pickle.Unpickler):

@@ -6,14 +6,13 @@ import io
 import os
 import sys
 from collections.abc import Callable
-from random import SystemRandom
 from types import CodeType, FunctionType
 from typing import IO, Any, Generic, TypeVar
 
 from das_node._vendor import cloudpickle
 from das_node.errors import publish
 
-from . import internals, namespace, wire
+from . import internals, namespace, streams, wire
 from .definitions import Encoded, Snapshot, to_variable
 from .handles import reduce_handle
 from .module_variables import LOCKS
@@ -26,7 +25,6 @@ T = TypeVar('T')
 
 ARGUMENTS_INLINE_MAX = 64 * 1024
 MUTABLE_TYPES = frozenset({list, dict, set, bytearray})
-GENERATORS = (('random', 'Random'), *(('numpy.random', name) for name in ('Generator', 'RandomState')))
 
 
 @publish
@@ -81,8 +79,12 @@ class CallPickler(Pickler):
             or self._refer(value)
             or reduce_handle(value, self._is_workspace_job)
             or _reduce_array(value)
+            or (streams.is_generator(kind) and (streams.reduce_global(value) or self._reduce_generator(value)))
             or self._copy(value)
         )
+
+    def _reduce_generator(self, value: object) -> tuple[Any, ...] | None:
+        return streams.reduce_argument(value)
 
     def _dump_separately(self, value: object) -> bytes:
         file = io.BytesIO()
@@ -137,7 +139,14 @@ class CallPickler(Pickler):
         return (create, (code, variables, *arguments), (attributes, slots), *rest)
 
 
-class VariablePickler(CallPickler):
+class SharedPickler(CallPickler):
+    """Pickles a value that many calls share, such as the function of a map."""
+
+    def _reduce_generator(self, value: object) -> tuple[Any, ...] | None:
+        return streams.reduce_shared(value, self._snapshot.name_variable())
+
+
+class VariablePickler(SharedPickler):
     """Pickles the value of a global variable. The manifest that contains it also contains its dependencies."""
 
     def persistent_id(self, value: object) -> tuple[str, str, int] | None:
@@ -158,19 +167,12 @@ class VariablePickler(CallPickler):
             return namespace.find, variable
         if (key := _find_definition(value)) and key[0] != MAIN:
             self.needs += list_used(value, set())
-        if _is_generator(type(value)):
-            self._snapshot.warn_of_generator()
         # As after a fork, each process has a lock of its own.
         return (LOCKS[type(value)], ()) if type(value) in LOCKS else None
 
     def _require(self, needs: tuple[Key, ...]) -> str:
         self.needs += needs
         return ''
-
-
-def _is_generator(kind: type) -> bool:
-    """Returns whether the objects of a class have the state of a random sequence."""
-    return any(namespace.read(key) in kind.__mro__ for key in GENERATORS) and kind is not SystemRandom
 
 
 def _reduce_environment(value: Any) -> tuple[Any, ...] | None:

@@ -13,7 +13,7 @@ from typing import Any, NamedTuple
 
 from das_node.errors import warn
 
-from . import internals, logs, lost_state
+from . import internals, logs
 
 Values = Mapping[str, Any]
 # The values that differ from their defaults, by the name of their module.
@@ -141,12 +141,6 @@ LIBRARIES = {
         is_per_thread=True,
     ),
     'sys': _describe_limit(1000, 'getrecursionlimit', 'setrecursionlimit'),
-    # Workers with the same seed would repeat each other's numbers. So they only learn that the caller has one.
-    lost_state.__name__: Library(
-        lambda _: {'is_seeded': False},
-        lambda _: {'is_seeded': lost_state.is_numpy_seeded()},
-        lambda _, values: setattr(lost_state.watch, 'is_seed_expected', values['is_seeded']),
-    ),
 }
 
 

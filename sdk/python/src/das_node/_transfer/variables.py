@@ -7,14 +7,14 @@ all variables of the project that code can reach, and `module_variables` compare
 from __future__ import annotations
 
 import dis
-import os
 import sys
+import traceback
 from collections.abc import Iterator
 from enum import Enum
 from functools import lru_cache
 from pathlib import PurePath
 from types import CodeType, FunctionType, ModuleType
-from typing import Any, NamedTuple
+from typing import Any
 
 from das_node.errors import is_own_module
 
@@ -28,18 +28,6 @@ GLOBAL_STEPS = ('LOAD_GLOBAL', 'STORE_GLOBAL', 'DELETE_GLOBAL', 'LOAD_NAME')
 OWN_LOOKUPS = frozenset({'eval', 'exec', 'globals'})
 MODULE_LOOKUPS = frozenset({'getattr', 'vars', '__dict__'})
 PLAIN_CLASSES = (Enum, PurePath, ModuleType)
-
-
-class Source(NamedTuple):
-    """The facts about the file of a module. `spec` changes when the module is reloaded."""
-
-    spec: object
-    modified: int | None
-
-
-_sources: dict[str, Source] = {}
-# The modules whose file is newer than their import. Their old values do not fit the text that workers get.
-_edited: dict[str, object] = {}
 
 
 def is_in_program(module: object) -> bool:
@@ -155,7 +143,7 @@ def is_sent(key: Key, value: Any) -> bool:
     if not is_in_program(module):
         # The objects of an installed package belong to the worker's process.
         return type(value) in ATOMS and _has_constants(module)
-    if name[:2] == '__' or _edited.get(module, MISSING) is _get_source(module).spec:
+    if name[:2] == '__':
         return False
     return not (callable(value) and has_name(value) and (value.__module__, value.__qualname__) == key)
 
@@ -177,27 +165,20 @@ def _is_plain(value: Any) -> bool:
     return True
 
 
-def _get_source(module: str) -> Source:
-    source, spec = _sources.get(module), read((module, '__spec__'))
-    if source is None or source.spec is not spec:
-        source = _sources[module] = Source(spec, _read_time(module))
-    return source
+def find_assigners(key: Key) -> list[str]:
+    """Returns the code that can have given the variable of a module another value since its import.
+
+    These are the names of the module's functions with `global`, and an empty name for the script or another running module.
+    """
+    functions = list(vars(sys.modules[key[0]]).items())
+    names = [name for name, one in functions if type(one) is FunctionType and _stores(one.__code__, 'GLOBAL', key[1])]
+    frames = [frame for frame, _ in traceback.walk_stack(None) if is_in_program(frame.f_globals.get('__name__'))]
+    return names + [''] * any(_stores(frame.f_code, 'ATTR', key[1]) for frame in frames)
 
 
-def _read_time(module: str) -> int | None:
-    try:
-        return os.stat(read((module, '__file__'))).st_mtime_ns
-    except (OSError, TypeError):
-        return None
-
-
-def list_newly_edited() -> list[str]:
-    """Returns the modules that calls have used, and whose file has changed without a reload. Returns each one once."""
-    known = [(module, source) for module, source in list(_sources.items()) if _edited.get(module) is not source.spec]
-    edited = {
-        module: source.spec
-        for module, source in known
-        if read((module, '__spec__')) is source.spec and _read_time(module) != source.modified
-    }
-    _edited.update(edited)
-    return list(edited)
+@lru_cache(maxsize=4096)
+def _stores(code: CodeType, place: str, name: str) -> bool:
+    nested = (constant for constant in code.co_consts if isinstance(constant, CodeType))
+    steps = dis.get_instructions(code) if name in code.co_names else ()
+    is_stored = any(step.opname == f'STORE_{place}' and step.argval == name for step in steps)
+    return is_stored or any(_stores(one, place, name) for one in nested)

@@ -2,7 +2,8 @@
 
     value   = (base64 of a pickle | "@" place of a pickle) {"," place of a buffer}
     place   = digest | "#" name in shared memory
-    item    = value of the function " " (value of (args, kwargs) | "*" value of a list of args) ["^" if it may have run]
+    item    = value of the function " " (value of (args, kwargs) | "*" value of a list of args) " " stream " " index ["^" if it may have run]
+    stream  = the name that `streams` gives to a `submit` or a map; index is the position of the first call in that map
     result  = outcome " " name of the node
     outcome = [report] (value of the result | "!" value of (value of the exception or None, type name, message, traceback))
             | "*" value of (size for later chunks, list of small results or outcomes) | "#" if a buffer is out of reach

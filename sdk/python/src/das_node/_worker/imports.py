@@ -13,11 +13,13 @@ import sys
 from collections.abc import Mapping, Sequence
 from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
 from importlib.util import decode_source, spec_from_file_location
-from types import CodeType
+from types import CodeType, ModuleType
 
 from das_node import worker
 from das_node._transfer.bundle import BUNDLE_FOLDER, ORIGINS, VERSIONS, list_versions, to_frozen_name
 from das_node.errors import VersionMismatch
+
+from .file_guard import protect_files
 
 IMPORT_HINT = "a sandbox has only the node's packages: use Cluster(venv=…) or Cluster(modules=[…]), or sandbox=False"
 
@@ -28,6 +30,10 @@ class FrozenLoader(SourceFileLoader):
     def __init__(self, name: str, origin: str, frozen: str) -> None:
         super().__init__(name, origin)
         self._frozen = frozen
+
+    def exec_module(self, module: ModuleType) -> None:
+        with protect_files(module):
+            super().exec_module(module)
 
     def get_source(self, fullname: str) -> str:
         return decode_source(self.get_data(self._frozen))

@@ -29,6 +29,7 @@ from das_node._transfer.secrets import mask_dumps, reveal, select_secrets
 from das_node._transfer.settings import apply_settings
 from das_node._transfer.shared_arrays import NotShared, load_shared
 from das_node._transfer.shared_memory import open_file
+from das_node._transfer.streams import find_streams, parse_stream
 from das_node.errors import DasWarning, WorkerCrashed
 
 RESULT_INLINE_MAX = 1024 * 1024
@@ -43,8 +44,16 @@ SHARED_GLOBALS = 'with items_per_slot, a call may have seen the global variables
 # With `items_per_slot`, calls run in threads. All of them must wait for the one run of the initializer.
 _preparing = threading.Lock()
 CALL_CHARS_MAX = 300
+# joblib's own backend makes larger arrays read-only too.
+READ_ONLY_BYTES = 1_000_000
+READ_ONLY_HINT = (
+    'The array is a copy, so a write would not reach your program. Return the values, or write to array.copy().\n'
+)
 # The values of `env=`. A call can change its variables later, but the client has only these.
 _secrets: dict[str, str] = {}
+_streams = find_streams()
+# The number of the `submit` or the map, and the digests of the caller's seeds.
+Stream = tuple[int, dict[str, str]]
 
 
 def run_item(item: str, guard: AbstractContextManager[None] = NO_GUARD) -> str:
@@ -60,14 +69,17 @@ def run_item(item: str, guard: AbstractContextManager[None] = NO_GUARD) -> str:
 
 def run_call(item: str, guard: AbstractContextManager[None] = NO_GUARD) -> str:
     """Returns the outcome of a call or a chunk. An exception is an outcome too, unless the call has a retry left."""
-    function_text, arguments = item.split(' ')
+    function_text, arguments, name, index = item.split(' ')
+    stream = parse_stream(name)
     if arguments[0] == wire.CHUNK_MARK:
-        return _run_chunk(function_text, wire.decode(arguments[1:], map_object), guard)
-    outcome = _run(function_text, arguments, guard)
+        return _run_chunk(function_text, wire.decode(arguments[1:], map_object), guard, stream, int(index))
+    outcome = _run(function_text, arguments, guard, stream, int(index))
     return outcome if isinstance(outcome, str) else wire.encode_inline(pickle.dumps(outcome, wire.PROTOCOL))
 
 
-def _run_chunk(function_text: str, rows: list[tuple[Any, ...]], guard: AbstractContextManager[None]) -> str:
+def _run_chunk(
+    function_text: str, rows: list[tuple[Any, ...]], guard: AbstractContextManager[None], stream: Stream, first: int
+) -> str:
     """Runs at least one call. The client sends the rest again.
 
     Each outcome is recorded before the next call starts. So after a crash, the client knows which calls have run.
@@ -76,8 +88,8 @@ def _run_chunk(function_text: str, rows: list[tuple[Any, ...]], guard: AbstractC
     is_recorded = record(b'')
     outcomes: list[object] = []
     began, chars, must_end = monotonic(), 0, False
-    for args in rows:
-        outcomes.append(outcome := _run(function_text, args, guard))
+    for index, args in enumerate(rows, first):
+        outcomes.append(outcome := _run(function_text, args, guard, stream, index))
         if type(outcome) is str:
             chars += len(outcome)
             # The caller must see the output of a call soon, and only once if a later call ends the process.
@@ -92,21 +104,31 @@ def _run_chunk(function_text: str, rows: list[tuple[Any, ...]], guard: AbstractC
     return wire.CHUNK_MARK + wire.encode_inline(pickle.dumps((max(size, 1), outcomes), wire.PROTOCOL))
 
 
-def _run(function_text: str, arguments: str | tuple[Any, ...], guard: AbstractContextManager[None]) -> object:
+def _run(
+    function_text: str,
+    arguments: str | tuple[Any, ...],
+    guard: AbstractContextManager[None],
+    stream: Stream,
+    index: int,
+) -> object:
     """Returns the text of an outcome, or the result itself if it is a small number or None."""
     function = args = kwargs = None
     try:
         with guard:
             function = load_function(function_text)
-            args, kwargs = wire.decode(arguments, _map_argument) if isinstance(arguments, str) else (arguments, {})
+            args, kwargs = _load_arguments(function, arguments) if isinstance(arguments, str) else (arguments, {})
         changes = namespace.changes
-        stamps = watch.take_stamps() if watch.pool or watch.is_seed_expected else None
+        stamps = watch.take_stamps() if watch.pool else None
+        if _streams:
+            _streams.enter_call(stream, index)
         try:
             with guard:
                 result = function(*args, **kwargs)
         finally:
             if stamps is not None:
                 watch.check(stamps)
+        if _streams and _streams.is_shared:
+            _streams.check(is_call=True)
         if changes != namespace.changes:
             warnings.warn(SHARED_GLOBALS, DasWarning, stacklevel=1)
         if type(result) in PLAIN_TYPES and result.__sizeof__() < 64 and not pending:
@@ -119,6 +141,23 @@ def _run(function_text: str, arguments: str | tuple[Any, ...], guard: AbstractCo
             raise
         outcome = wire.ERROR_MARK + encode_masked(describe(error, function, args, kwargs))
     return take_report(encode_error, encode_masked) + outcome if pending else outcome
+
+
+def _load_arguments(function: object, text: str) -> Any:
+    if ',' in text and getattr(_unwrap(function), 'has_read_only_arrays', False):
+        return wire.decode(text, _map_read_only)
+    return wire.decode(text, _map_argument)
+
+
+def _map_read_only(name: str) -> object:
+    view = memoryview(_map_argument(name))  # type: ignore[arg-type]
+    return view.toreadonly() if view.nbytes > READ_ONLY_BYTES else view
+
+
+def _unwrap(function: object) -> object:
+    while isinstance(function, partial):
+        function = function.args[1] if function.func is run_filtered else function.func
+    return function
 
 
 def _map_argument(name: str) -> object:
@@ -162,14 +201,19 @@ def prepare_process() -> Exception | None:
             append_to_log_files(log_files)
     try:
         if 'initializer' in worker.params:
-            (initializer, args), settings = wire.decode(worker.params['initializer'], map_object)
-            apply_settings(settings)
-            initializer(*args)
+            _streams.load(_initialize) if _streams else _initialize()
     except BaseException as error:
         crash = WorkerCrashed(f'the initializer failed on {worker.node}: {error!r}')
         crash.__cause__ = error
         return crash
     return None
+
+
+def _initialize() -> None:
+    namespace.has_initializer = True
+    (initializer, args), settings = wire.decode(worker.params['initializer'], map_object)
+    apply_settings(settings)
+    initializer(*args)
 
 
 def store_object(data: bytes | pickle.PickleBuffer) -> str:
@@ -248,6 +292,8 @@ def describe(error: BaseException, function: object, args: Any, kwargs: Any) -> 
         message = str(error)
     except Exception:
         message = '<str() failed>'
+    if isinstance(error, ValueError) and 'read-only' in message:
+        trace += READ_ONLY_HINT
     return encode_error(error, message), type(error).__qualname__, message, trace
 
 
@@ -280,8 +326,7 @@ def create_error(kind: type[BaseException], args: tuple[Any, ...]) -> BaseExcept
 
 def format_call(function: object, args: Sequence[object], kwargs: Mapping[str, object]) -> str:
     """Returns a short text such as `fit('a.csv', depth=3)`."""
-    while isinstance(function, partial):
-        function = function.args[1] if function.func is run_filtered else function.func
+    function = _unwrap(function)
     try:
         short = reprlib.Repr()
         short.maxstring = short.maxother = CALL_CHARS_MAX // 3

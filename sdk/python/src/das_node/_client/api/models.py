@@ -56,6 +56,10 @@ class Repeated(TypedDict):
     isUpperBound: bool
 
 
+class Waiting(TypedDict, total=False):
+    annotations: list[Annotation]
+
+
 class _JobView(TypedDict):
     id: str
     name: str
@@ -64,6 +68,7 @@ class _JobView(TypedDict):
 
 class JobView(_JobView, total=False):
     repeated: Repeated
+    waiting: Waiting
     failure: Failure
     notes: list[str]
     annotations: list[Annotation]

@@ -17,6 +17,7 @@ from das_node._client.api.models import Node
 from das_node._transfer.bundle import VERSIONS, Bundle, list_versions
 from das_node._transfer.modules import Modules, Project, list_files, list_included
 from das_node._transfer.private_files import is_environment_name, refuse_private, select_private
+from das_node._transfer.sources import read_source
 from das_node.errors import NoPython, Refused, warn
 
 from .options import merge_options
@@ -117,7 +118,7 @@ class Sandbox:
 
 
 def _arrange(files: Mapping[str, Path]) -> tuple[bytes, dict[str, bytes]]:
-    return ENTRY_TEXT, {name: path.read_bytes() for name, path in files.items()}
+    return ENTRY_TEXT, {name: read_source(name, path) for name, path in files.items()}
 
 
 def _describe_versions() -> dict[str, bytes]:

@@ -69,6 +69,7 @@ class Job:
         began = noted_at = time.monotonic()
         try:
             while self._read_state(None if timeout is None else began + timeout) not in ENDED:
+                self._check_pause()
                 waited = time.monotonic() - began
                 if timeout is not None and waited >= timeout:
                     raise TimeoutError(f'the job {self.id} is still {self._view["state"]}')
@@ -83,6 +84,12 @@ class Job:
         if self.state != 'cancelled':
             self._notes.show_new()
         return self
+
+    def _check_pause(self) -> None:
+        """Nobody has decided the pause after a reboot, so nobody may know that it needs an end."""
+        if any(one['code'] == 'orphaned' for one in self._view.get('waiting', {}).get('annotations', ())):
+            hint = f'continue it with: das job resume {self.id}'
+            raise DasError(f'the job {self.id} is paused, because its client has ended', hint=hint)
 
     def _read_state(self, deadline: float | None) -> str:
         with retry_until(deadline):

@@ -17,6 +17,7 @@ from das_node._transfer.bundle import ENTRY, ORIGINS, Bundle, to_frozen_name
 from das_node._transfer.handles import describe_key
 from das_node._transfer.internals import list_interpreter_flags
 from das_node._transfer.modules import Project
+from das_node._transfer.sources import read_source
 from das_node.errors import DasError, Refused
 
 from .manifests import Manifest
@@ -133,7 +134,10 @@ def _describe_program(spec: Mapping[str, Any]) -> dict[str, Any]:
 def _arrange(files: Mapping[str, Path]) -> tuple[bytes, dict[str, bytes]]:
     sources = {name: path for name, path in files.items() if name.endswith('.py')}
     origins = json.dumps({name: os.path.abspath(path) for name, path in sorted(sources.items())}).encode()
-    return ENTRY_TEXT, {ORIGINS: origins, **{to_frozen_name(name): path.read_bytes() for name, path in sources.items()}}
+    return ENTRY_TEXT, {
+        ORIGINS: origins,
+        **{to_frozen_name(name): read_source(name, path) for name, path in sources.items()},
+    }
 
 
 def _find_node(search_path: str | None) -> str:

@@ -21,7 +21,7 @@ from das_node._transfer.definitions import Encoded
 
 from .calls import Call, Moment
 from .outcomes import ChunkOutcome
-from .pickling import PLAIN_TYPES
+from .pickling import PLAIN_TYPES, format_item
 from .tally import Tally
 
 if TYPE_CHECKING:
@@ -118,11 +118,13 @@ class Chunker:
 
     def _cut(self, block: Chunk, start: int, size: int, end: int = BLOCK_CALLS) -> list[Call]:
         chunks: list[Call] = []
-        text, objects, code, *_ = self._function
+        _, objects, code, *_ = self._function
         for at in range(start, min(end, len(block.rows)), size):
             rows = block.rows[at : at + size]
-            item = f'{text} {wire.CHUNK_MARK}{wire.encode_inline(pickle.dumps(rows, wire.PROTOCOL))}'
-            encoded = Encoded(item, objects, code, texts=list_row_texts(rows))
+            text = wire.CHUNK_MARK + wire.encode_inline(pickle.dumps(rows, wire.PROTOCOL))
+            encoded = Encoded(
+                format_item(self._function, text, block.index + at), objects, code, texts=list_row_texts(rows)
+            )
             chunks.append(Chunk(self, block.moment, encoded, block.index + at, rows))
             chunks[-1].is_repeat = block.is_repeat
         return chunks

@@ -131,7 +131,9 @@ class Feeder:
         self.count += 1
         try:
             launcher = self.pool.launcher
-            item = call.item = encode_call(self._function, args, {}, launcher.objects, since, launcher.may_share)
+            item = call.item = encode_call(
+                self._function, args, {}, launcher.objects, since, launcher.may_share, call.index
+            )
             size = len(item.text) + item.stored_bytes
         except Exception as error:
             self.tally.finish(call, None, name_unsent(error, f'item {call.index}', args))

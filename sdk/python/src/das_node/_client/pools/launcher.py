@@ -17,11 +17,9 @@ from das_node._transfer.log_files import share_log_files
 from das_node._transfer.picklers import ARGUMENTS_INLINE_MAX
 from das_node._transfer.preparation import Preparation, hide_token, read_preparation
 from das_node._transfer.settings import read_settings
-from das_node._transfer.variables import list_newly_edited
-from das_node.errors import warn
 
 from .calls import Moment
-from .pickling import encode, forget_functions
+from .pickling import encode
 from .shares import Shares
 
 IDLE_MS = 300_000
@@ -77,9 +75,6 @@ class Launcher:
             and known.preparation == preparation
         ):
             return known
-        for module in list_newly_edited():
-            forget_functions()
-            warn(f'calls use the edited file of the module {module}, but this process has the old text. Reload it')
         moment = self._moment = Moment(bundle, process_context, preparation)
         return moment
 

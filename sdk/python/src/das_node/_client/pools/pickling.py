@@ -16,12 +16,13 @@ from das_node._client.jobs.submission import list_texts
 from das_node._transfer import wire
 from das_node._transfer.definitions import Encoded, Snapshot, Watched
 from das_node._transfer.namespace import Key
-from das_node._transfer.picklers import ARGUMENTS_INLINE_MAX, CallPickler, VariablePickler
+from das_node._transfer.picklers import ARGUMENTS_INLINE_MAX, CallPickler, SharedPickler, VariablePickler
 from das_node._transfer.reducers import adopt_registered_modules
 from das_node._transfer.reports import describe_filters
 from das_node._transfer.settings import read_settings
 from das_node._transfer.shared_arrays import Shared
 from das_node._transfer.stamps import is_same, is_stateless
+from das_node._transfer.streams import open_stream
 from das_node.errors import DasError
 
 # The URL of a request names the objects of its calls.
@@ -104,32 +105,26 @@ def _encode_part(
 def encode_function(function: object, store: Objects, since: float) -> Encoded:
     """Returns the function of one call. It is pickled again only if it, or a variable that it uses, may have changed."""
     remembered, settings = _remembered.setdefault(store, {}), (read_settings(), describe_filters())
-    known = remembered.get(id(function))
+    known, stream = remembered.get(id(function)), open_stream()
     if known and known.settings == settings and is_same(known.stamp, known.watched.take_stamp(function)):
-        return known.encoded
+        return known.encoded._replace(stream=stream)
     value = (function, is_stateless(function), *settings)
     encoded, watched = _encode_part('function', value, store, since, 2 * FUNCTION_INLINE_MAX)
     if stamp := watched.take_stamp(function):
         if len(remembered) >= REMEMBERED_MAX:
             remembered.clear()
         remembered[id(function)] = Remembered(encoded, watched, stamp, settings)
-    return encoded
+    return encoded._replace(stream=stream)
 
 
 def encode_map_function(function: object, store: Objects, since: float) -> Encoded:
     """Returns the function of a `map`. Its items get the global variables from the same moment."""
-    snapshot = _take_snapshot(store, since, MAP_FUNCTION_INLINE_MAX)
+    snapshot, stream = _take_snapshot(store, since, MAP_FUNCTION_INLINE_MAX), open_stream()
     # As in a loop, the calls of one map share a closure. `since` shows a worker that the next map has a new one.
     sharing = is_stateless(function) or (type(function) is FunctionType and since)
     value = (function, sharing, read_settings(), describe_filters())
-    encoded = encode(value, store, since, MAP_FUNCTION_INLINE_MAX, snapshot=snapshot)
-    return encoded._replace(snapshot=snapshot)
-
-
-def forget_functions() -> None:
-    """Makes `encode_function` pickle every function again."""
-    _remembered.clear()
-    _spare_snapshots.clear()
+    encoded = encode(value, store, since, MAP_FUNCTION_INLINE_MAX, snapshot=snapshot, kind=SharedPickler)
+    return encoded._replace(snapshot=snapshot, stream=stream)
 
 
 def encode_call(
@@ -139,13 +134,16 @@ def encode_call(
     store: Objects,
     since: float,
     may_share: bool = False,
+    index: int = 0,
 ) -> Encoded:
-    """Returns the item of a call. With `may_share`, it can refer to the memory of this process."""
+    """Returns the item of the call at `index` of its map. With `may_share`, it can refer to the memory of this process."""
     texts = list_texts((*args, *kwargs.values()))
     if not kwargs and PLAIN_TYPES.issuperset(map(type, args)):
         body = pickle.dumps((args, kwargs), wire.PROTOCOL)
         if len(body) <= ARGUMENTS_INLINE_MAX:
-            return Encoded(f'{function.text} {wire.encode_inline(body)}', function.objects, function.code, texts=texts)
+            return Encoded(
+                format_item(function, wire.encode_inline(body), index), function.objects, function.code, texts=texts
+            )
     value = (args, kwargs)
     if function.snapshot:
         encoded = encode(value, store, since, ARGUMENTS_INLINE_MAX, snapshot=function.snapshot, may_share=may_share)
@@ -155,8 +153,12 @@ def encode_call(
     if len({*function.objects, *objects}) > OBJECTS_MAX:
         raise ValueError(f'a call can use at most {OBJECTS_MAX} stored values; put a list instead of its elements')
     return Encoded(
-        f'{function.text} {text}', function.objects + objects, function.code + code, stored_bytes, texts=texts
+        format_item(function, text, index), function.objects + objects, function.code + code, stored_bytes, texts=texts
     )
+
+
+def format_item(function: Encoded, arguments: str, index: int) -> str:
+    return f'{function.text} {arguments} {function.stream} {index}'
 
 
 def _share_pickle(arguments: Encoded, store: Objects) -> Encoded:
