@@ -4,6 +4,7 @@ import {
   ProblemError,
   followCompleted,
   followJob,
+  parseResult,
   readWithFailover,
   splitLines,
 } from '@das/api-client';
@@ -118,7 +119,7 @@ export class ClusterJob implements JobSource {
   }
 
   #parseResult(line: string, mayHaveFailed: boolean, signal: AbortSignal): Promise<unknown> {
-    const value: unknown = JSON.parse(line);
+    const value = parseResult(line);
     const failure = mayHaveFailed ? (value as { $error?: Failure } | null)?.$error : undefined;
     if (failure?.item !== undefined) throw new ItemError(failure.item, explainFailure(failure, this.facts));
     return this.#decode(value, signal);

@@ -53,3 +53,12 @@ export function toExpression(code: (...args: never) => unknown): string {
     ? `(function () { return (${expression}).bind(this); }).call(${missingThis})`
     : expression;
 }
+
+/** Returns the defaults that make a job give the results of a loop, or fail. An instance would arrive with the fields that its class hides. */
+export const requireSameResults = (code: unknown): { readonly strictJson?: true } =>
+  typeof code === 'object' &&
+  code !== null &&
+  'language' in code &&
+  (code.language === 'python' || code.language === 'command')
+    ? {}
+    : { strictJson: true };

@@ -1,3 +1,4 @@
+import { requireSameResults } from './code.js';
 import type { Connection } from './connection.js';
 import { EndedJobs, type EndedJobsOptions } from './ended-jobs.js';
 import { checkJsonOptions, readItems, toLine } from './items.js';
@@ -150,10 +151,11 @@ export class Das {
     checkJsonOptions(launch.options);
     checkKey(launch.key);
     const lines = items === undefined ? undefined : await readItems(items, toLine, signal);
-    const started = await this.#connection.launch({ ...launch, lines }, signal);
+    const whole = { ...launch, options: { ...requireSameResults(launch.code), ...launch.options }, lines };
+    const started = await this.#connection.launch(whole, signal);
     await abandonIfAborted(this.#connection, started, launch.key, signal);
     if (launch.lifetime === 'detached') await started.finish();
     // Only the retry of a workspace job needs the items again.
-    return { ...started, launch: started.facts.isSandboxed ? undefined : { ...launch, lines } };
+    return { ...started, launch: started.facts.isSandboxed ? undefined : whole };
   }
 }

@@ -66,16 +66,16 @@ export class QueueFullError extends Error {
   }
 }
 
-/** A job failed or was cancelled. `job` is its ID. */
+/** A job failed, was cancelled, or is paused because its client has ended. `job` is its ID. */
 export class JobError extends RemoteError {
   override readonly name = 'JobError';
 
   constructor(
     readonly job: string,
-    readonly state: 'failed' | 'cancelled',
+    readonly state: 'failed' | 'cancelled' | 'paused',
     failure: Failure = { code: 'JOB_CANCELLED', message: 'cancelled by its owner' },
   ) {
-    super(`job ${job} ${state === 'failed' ? 'failed' : 'was cancelled'}`, failure);
+    super(`job ${job} ${{ failed: 'failed', cancelled: 'was cancelled', paused: 'is paused' }[state]}`, failure);
   }
 }
 

@@ -68,8 +68,8 @@ export class Job<Result = unknown> {
   }
 
   /**
-   * Resolves when the job has succeeded. The signal ends only the wait, not the job. A pause of the job causes a warning.
-   * @throws JobError if the job fails or is cancelled; ProblemError, NoClusterError.
+   * Resolves when the job has succeeded. The signal ends only the wait, not the job. A pause by a person causes a warning.
+   * @throws JobError if the job fails, is cancelled, or is paused after a reboot; ProblemError, NoClusterError.
    */
   wait(options: WaitOptions = {}): Promise<JobView> {
     return this.#owner.run(options.signal, async (stop) => {
@@ -113,7 +113,7 @@ export class Job<Result = unknown> {
 
   #report(event: ProgressEvent, { onProgress }: WaitOptions, stop: AbortController): void {
     // A failed request needs no report, because the wait itself notices an outage.
-    if (isPaused(event)) this.#warnIfPaused(stop.signal).catch(() => undefined);
+    if (isPaused(event)) this.#checkPause(stop).catch(() => undefined);
     try {
       onProgress?.({ done: event.committed, failed: event.failed, total: event.items, etaMs: event.etaMs });
     } catch (thrown) {
@@ -122,8 +122,15 @@ export class Job<Result = unknown> {
   }
 
   /** An event can be about a pause that has long ended. */
-  async #warnIfPaused(signal: AbortSignal): Promise<void> {
-    if (isPaused(await this.#source.read(signal)))
+  async #checkPause(stop: AbortController): Promise<void> {
+    const view = await this.#source.read(stop.signal);
+    const hint = `continue it with job.resume(), or with: das job resume ${this.id}`;
+    // Nobody has decided this pause, so nobody may know that it needs an end.
+    if (view.waiting?.annotations?.some(({ code }) => code === 'orphaned'))
+      stop.abort(
+        createJobError(this.#source, 'paused', { code: 'CLIENT_ABSENT', message: 'its client has ended', hint }),
+      );
+    else if (isPaused(view))
       this.#owner.warn(`job ${this.id} is paused. Continue it with job.resume(), or with: das job resume ${this.id}`);
   }
 

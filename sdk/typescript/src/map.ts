@@ -1,4 +1,5 @@
 import { type CompletedItem, JobFeeder, followCompleted, hasCode } from '@das/api-client';
+import { requireSameResults } from './code.js';
 import type { Connection } from './connection.js';
 import { JobError } from './errors.js';
 import { toSettled } from './cluster-job.js';
@@ -22,7 +23,13 @@ export async function* mapItems<Item, Result, P>(
   const launch: Launch = {
     code,
     // A loop would not repeat an item either.
-    options: { ...options, retries: options.retries ?? 0, input: { open: openInput }, keep: false },
+    options: {
+      ...requireSameResults(code),
+      ...options,
+      retries: options.retries ?? 0,
+      input: { open: openInput },
+      keep: false,
+    },
     lifetime: 'session',
   };
   const { stop, release } = connection.begin(signal);

@@ -55,7 +55,7 @@ export class WaitingReasonsService implements OnApplicationBootstrap, OnApplicat
 
   /** Like {@link find}, but the record decides whether the job is paused, because the leader reports this a moment later. */
   findForRecord({ spec, state }: JobRecord): { readonly waiting?: Waiting } {
-    if (spec.paused === true && !isJobEnded(state)) return { waiting: explainPause(spec.job) };
+    if (spec.paused === true && !isJobEnded(state)) return { waiting: explainPause(spec.job, spec.isOrphaned) };
     const found = this.find(spec.job, state);
     return found.waiting?.code === 'paused' ? {} : found;
   }

@@ -3,6 +3,7 @@ import type { ClusterClient } from './cluster-client.js';
 import { NoClusterError } from './errors.js';
 import { openWatched, retryPauseMs, stallsMax, withSignal } from './job-follower.js';
 import { callAfterSilence, responseTimeoutMs, withWatch } from './node-watch.js';
+import { parseResult } from './parse-result.js';
 import { splitLines } from './sse.js';
 
 /** The result or the failure of one item. */
@@ -20,7 +21,7 @@ export async function* followCompleted(
   signal?: AbortSignal,
 ): AsyncGenerator<CompletedItem | End, void> {
   for await (const lines of followCompletedLines(client, job, signal))
-    for (const line of lines) yield JSON.parse(line) as CompletedItem | End;
+    for (const line of lines) yield parseResult(line) as CompletedItem | End;
 }
 
 /** Like {@link followCompleted}, but yields batches of unparsed lines, in which numbers keep all digits. `isOrdered`: in input order. */

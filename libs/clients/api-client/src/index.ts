@@ -7,4 +7,5 @@ export { Condition, JobFeeder, abandonJob } from './job-feeder.js';
 export { NoClusterError, ProblemError, describeError, explainCertificateError, hasCode } from './errors.js';
 export { followJob, readPastEvents, readWithFailover } from './job-follower.js';
 export { callAfterSilence, compareAfterMs, quietMs, watchNode, withWatch } from './node-watch.js';
+export { parseResult } from './parse-result.js';
 export { readServerEvents, splitLines } from './sse.js';

@@ -103,9 +103,9 @@ export const jobOptionsSchema = z.strictObject({
     flag: '--set strict-json',
     unit: 'switch',
     group: 'results',
-    help: 'reject results with NaN or infinite numbers',
-    fallback: 'these numbers become null',
-    needs: 'python',
+    help: 'reject NaN and class instances in results',
+    fallback: 'NaN of Python becomes null, and an instance of JavaScript plain data',
+    needs: 'script',
   }),
   shareWorkers: defineOption(z.boolean(), {
     flag: '--set share-workers',

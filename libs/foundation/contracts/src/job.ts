@@ -133,6 +133,7 @@ export const resubmissionSchema = z.object({
   of: jobIdSchema.describe('the ended job'),
   items: z.enum(['failed', 'all']).describe('failed: items that failed or never ran; all: every item'),
   mixed: mixedResultsSchema.optional(),
+  isSplit: z.boolean().optional().describe('the items come from the `split` of an earlier job'),
 });
 
 /** Limits for the notes of a job. They are small, because every assignment contains the specification of its job. */
@@ -175,6 +176,7 @@ export const jobSpecSchema = z.object({
     .describe('the job comes from a backup, so each of its open items may have run already'),
   mayExceedSlots: z.boolean().optional().describe('`concurrency` can give a node more workers than it has slots'),
   paused: z.boolean().optional().describe('no further part starts; this is no option, so that no retry inherits it'),
+  isOrphaned: z.boolean().optional().describe('the job is paused because its client has ended'),
   cancelling: z
     .object({ reason: z.string().max(1000), graceMs: count('time in which the running items may end (ms)') })
     .optional()

@@ -25,6 +25,12 @@ describe('a value of a pool', () => {
     );
   });
 
+  it.each([new Map(), new Set(), new Date(0)])('is refused if %p has an added property', (value) => {
+    expect(() => copy([Object.assign(value, { total: 3 })])).toThrow(
+      /^result\[0\] .* its property total would be lost/,
+    );
+  });
+
   it('keeps keys that are numbers', () => {
     const value = { 1: 'a', 4_294_967_294: 'b', '007': 'c' };
     expect(copy(value)).toEqual(value);

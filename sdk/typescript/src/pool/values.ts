@@ -135,8 +135,12 @@ function findProblem(value: object): string | undefined {
   // It may hide a property from a response.
   if (Object.hasOwn(value, 'toJSON') && typeof Reflect.get(value, 'toJSON') === 'function')
     return 'its function toJSON would be lost. Send the result of that function instead';
-  return undefined;
+  const [added] = contentTags.has(getTag(value)) ? Object.keys(value) : [];
+  return added && `its property ${added} would be lost. Put it next to the ${getTag(value)} in a plain object`;
 }
+
+/** Of these objects, only the content travels. */
+const contentTags = new Set(['Map', 'Set', 'Date', 'RegExp', 'ArrayBuffer']);
 
 /** An error that devalue has not raised comes from a getter or from a function `encode`, for example. */
 function describeRefusal(thrown: unknown, name: string): string {

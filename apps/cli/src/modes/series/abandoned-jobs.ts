@@ -62,7 +62,7 @@ export async function stopAbandonedJob(own: OwnJobs, manifest: WorkspaceManifest
   const waits = await mayWait(manifests, manifest);
   if (!isJobEnded(view.state) && !(waits && view.waiting?.code === 'paused')) {
     const stopping = waits
-      ? client.call(api.setJobOptions, { job, concurrency: 0 }, { signal })
+      ? client.call(api.setJobOptions, { job, concurrency: 0, isOrphaned: true }, { signal })
       : client.call(api.cancelJob, { job }, { signal });
     // The job can have ended in the meantime, and a job without items has no pause. Its node starts nothing in either case.
     view = await stopping.catch((thrown: unknown) => {

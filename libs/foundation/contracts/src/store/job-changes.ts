@@ -23,6 +23,7 @@ export const jobChangesSchema = z.strictObject({
       .optional()
       .describe(`${concurrency.description}; 0 pauses the job until the next value`),
   ),
+  isOrphaned: z.boolean().optional().describe('with `concurrency: 0`: the job pauses because its client has ended'),
   rate: orDefault(rate),
   tolerate: orDefault(tolerate),
   deadlineMs: orDefault(deadlineMs),

@@ -31,6 +31,9 @@ export const annotationSchema = z.discriminatedUnion('code', [
   z.object({ code: z.literal('stopConfirmed').describe('the note answers a request to stop the job') }),
   z.object({ code: z.literal('uploading').describe('the note only says that an upload to a host takes long') }),
   z.object({ code: z.literal('awaitsHosts').describe('the job waits for SSH hosts that are still connecting') }),
+  z.object({
+    code: z.literal('orphaned').describe('the job is paused because its client has ended, as after a reboot'),
+  }),
   z.object({ code: z.literal('sharedStorage').describe("the node that refuses the job has the submitter's files") }),
   z.object({ code: z.literal('tokenEnded').describe('the rejected token is known, but has expired or was revoked') }),
   z.object({ code: z.literal('outOfRange').describe('the value of the field is too small or too large') }),

@@ -39,7 +39,8 @@ export const lacksNodes = (waiting: Pick<Waiting, 'code'> | undefined): boolean 
   waiting?.code === 'slots' || waiting?.code === 'placement' || waiting?.code === 'drained';
 
 /** Returns the reason of a paused job. */
-export const explainPause = (job: string): Waiting => ({
+export const explainPause = (job: string, isOrphaned = false): Waiting => ({
   code: 'paused',
   text: `It is paused; das job resume ${job} continues it.`,
+  ...(isOrphaned && { annotations: [{ code: 'orphaned' }] }),
 });

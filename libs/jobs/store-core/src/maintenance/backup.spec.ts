@@ -97,12 +97,12 @@ it('restores equal tables, sequences, objects and keys, and raises the fences', 
   expect(await restore(url, backup)).toEqual({ lost: 0 });
   expect(await useDatabase(url, listTables)).toEqual(await useDatabase(source, listTables));
   for (const name of await useDatabase(source, listTables)) {
-    const digests = `select '${name}', md5(replace(t::text, ',""isRestored"":true', '')) from ${name} t order by 2`;
+    const digests = `select '${name}', md5((to_jsonb(t) - 'spec')::text) from ${name} t order by 2`;
     if (!/fence|locks|identity/.test(name))
       expect(await queryOnce(url, digests)).toEqual(await queryOnce(source, digests));
   }
-  const marked = `select spec like '%"isRestored":true%' as marked from jobs where finished_at is null`;
-  expect(await queryOnce(url, marked)).toEqual([{ marked: true }]);
+  const marked = `select spec from jobs order by id`;
+  expect(await queryOnce(url, marked)).toEqual([{ spec: '{"isRestored":true}' }, { spec: '{}' }]);
   const next = `select nextval('jobs_no_seq')::int as no, l.fence::int, f.fence::int as floor from user_locks l, fence_floor f`;
   expect(await queryOnce(url, next)).toEqual([{ no: 3, fence: 1_000_007, floor: 1_000_007 }]);
   expect(readFileSync(join(backup.storage, 'input')).equals(large)).toBe(true);

@@ -24,9 +24,10 @@ export type ChangeDecision =
     };
 
 /** Applies changes to the options of a job. A pause keeps the option `concurrency`, and every other value of it ends the pause. */
-export function decideChange({ spec, state }: Pick<JobRecord, 'spec' | 'state'>, changes: JobChanges): ChangeDecision {
+export function decideChange({ spec, state }: Pick<JobRecord, 'spec' | 'state'>, given: JobChanges): ChangeDecision {
   if (isJobEnded(state)) return { outcome: 'ended' };
-  const { paused: wasPaused = false, revision = 0, ...rest } = spec;
+  const { paused: wasPaused = false, isOrphaned: wasOrphaned, revision = 0, ...rest } = spec;
+  const { isOrphaned = wasOrphaned, ...changes } = given;
   const paused = changes.concurrency === undefined ? wasPaused : changes.concurrency === 0;
   const options = mergeOptions(spec.options, paused ? { ...changes, concurrency: undefined } : changes);
   const notes = [
@@ -37,7 +38,7 @@ export function decideChange({ spec, state }: Pick<JobRecord, 'spec' | 'state'>,
   const gapMs = options.rate === undefined ? 0 : calculateStartGapMs(options.rate);
   return {
     outcome: 'changed',
-    spec: { ...rest, options, revision: revision + 1, ...(paused && { paused }) },
+    spec: { ...rest, options, revision: revision + 1, ...(paused && { paused, ...(isOrphaned && { isOrphaned }) }) },
     note: `the job was changed: ${notes.join(', ')}`,
     nextStartInMs: options.rate === spec.options.rate ? undefined : gapMs,
   };
