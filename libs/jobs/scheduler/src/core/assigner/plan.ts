@@ -9,7 +9,7 @@ import {
 import type { JobId, NodeId } from '@das/kernel';
 import { NodeChooser } from './capacity/choose-node.js';
 import { planExtraAttempts } from './capacity/extra-attempts.js';
-import { planLoans } from './conditions/loans.js';
+import { failDeepJobs, planLoans } from './conditions/loans.js';
 import { countNextItems } from './capacity/next-items.js';
 import { needsJobSlots, updateWorkersPerSlot } from './conditions/usable-slots.js';
 import type { Source } from './extension.js';
@@ -29,7 +29,7 @@ import { forgetReady, findNextPending, updateReady } from './conditions/ready-jo
 import { takeRangeReads } from './conditions/repairs.js';
 import { isPool } from './queues/pool-queue.js';
 import { markResent, markStarted } from './repeats.js';
-import { countAttemptSlots } from './slots.js';
+import { countAttemptSlots, limitWideWait } from './slots.js';
 import { failLateJob } from './conditions/deadlines.js';
 import { type Located, planSpeculativeAttempts } from './speculative-attempts.js';
 import { awaitFinishedItems } from './stopping.js';
@@ -140,6 +140,7 @@ function assignParts(
     displaced === undefined ? assignNext(job, node, 'extra') : resendAsExtra(state, planned, job, displaced, now),
   );
   for (const job of extended) job.extension?.finishPlan((node) => assignNext(job, node, 'slot'), now);
+  if (!isFull(state, planned)) failDeepJobs(state, now);
   for (const { record } of cutJobs)
     planned.cuts.push({ job: record.spec.job, generation: record.generation, cut: record.cut });
 }
@@ -162,6 +163,7 @@ function fillSlots(
     if (job === undefined) break;
     updateWorkersPerSlot(state, job);
     const next = findNextPending(job);
+    limitWideWait(job, next, now);
     const node = nodes.choose(job, next);
     if (node !== undefined) assign(job, node);
     else if (nodes.reserve(job, next) && next?.needsMemory === true) {

@@ -61,3 +61,13 @@ export function countAttemptSlots(job: TrackedJob, node: TrackedNode, part?: Tra
   const factor = Math.max(2, (all / slots) ** (1 / options.retries));
   return Math.min(all, Math.round(slots * factor ** part.tries));
 }
+
+/** A retry waits at most this long for more slots (ms). It blocks a node meanwhile, and an item there may never end. */
+const wideWaitMsMax = 600_000;
+
+/** Must be called before the next part of a job looks for a node. After its wait, a wide retry runs like any other, and so ends. */
+export function limitWideWait(job: TrackedJob, part: TrackedPart | undefined, now: number): void {
+  if (part?.needsMemory !== true) return;
+  job.wideUntil = part.wideUntil ??= now + wideWaitMsMax;
+  part.needsMemory = now < part.wideUntil;
+}

@@ -34,13 +34,13 @@ function nest(
 }
 
 describe('the loans of a user', () => {
-  it('end after eight levels, and the next job reports the reason', () => {
+  it('end after eight levels, and the next job fails with the reason', () => {
     const cluster = Scenario.withNode(2);
     cluster.load(createJob('root', {}, {}, 2));
     expect(nest(cluster, 'root', 'a', 14)).toBe(8);
-    expect(explain(cluster, 'a9')).toMatchObject({
-      code: 'slots',
-      text: expect.stringContaining('more than 8 levels'),
+    expect(cluster.plans.flatMap(({ advances }) => advances)[0]).toMatchObject({
+      job: 'a9',
+      failure: { message: expect.stringContaining('more than 8 levels') },
     });
   });
 

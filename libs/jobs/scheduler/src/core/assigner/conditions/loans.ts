@@ -26,12 +26,24 @@ export function planLoans(
   }
 }
 
+/** Fails each job that is too deep for a loan, and has got no slot. The jobs above it keep their slots, so it could wait forever. */
+export function failDeepJobs(state: AssignerState, now: number): void {
+  for (const job of state.jobs.nested.values()) {
+    if (job.attempts.count > 0 || !hasWork(job, now) || !isTooDeep(state, job)) continue;
+    if (job.results.fatal !== undefined || listLenders(state, job, now).length === 0) continue;
+    job.results.fail({
+      code: 'NODE_NONE_FITS',
+      message: `no slot is free, and a job that is nested more than ${depthMax} levels deep cannot borrow one`,
+      hint: 'call the function directly on the deeper levels',
+    });
+    state.dirtyJobs.add(job.record.spec.job);
+  }
+}
+
 /** Returns a sentence if only a limit on loans keeps the job from borrowing a slot. */
 export function explainLoanLimit(state: AssignerState, job: TrackedJob, now: number): string | undefined {
   const lenders = listLenders(state, job, now);
   if (lenders.length === 0) return undefined;
-  if (isTooDeep(state, job))
-    return `It needs a free slot, because a job that is nested more than ${depthMax} levels deep cannot borrow one.`;
   if (lenders.some((node) => hasLoanRoom(state, job, node))) return undefined;
   return `It needs a free slot, because other nested jobs have all slots that one user may borrow on ${lenders[0]!.node}.`;
 }

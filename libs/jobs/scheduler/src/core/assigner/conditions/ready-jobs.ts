@@ -36,7 +36,13 @@ export function forgetReady(state: AssignerState, id: JobId, now: number): void 
  * next step.
  */
 function findNextReview(state: AssignerState, job: TrackedJob, now: number): number {
-  const times = [job.deadline, job.pending.nextCooling?.cooldownUntil, job.storeErrors.pausedUntil, job.stop.repeatAt];
+  const times = [
+    job.deadline,
+    job.pending.nextCooling?.cooldownUntil,
+    job.storeErrors.pausedUntil,
+    job.stop.repeatAt,
+    job.wideUntil,
+  ];
   const next = times.reduce<number>(
     (least, at) => (at !== undefined && at > now && at < least ? at : least),
     Number.POSITIVE_INFINITY,

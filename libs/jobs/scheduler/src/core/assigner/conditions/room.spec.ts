@@ -166,6 +166,14 @@ describe('an item that was stopped for memory', () => {
     expect(listSizes(cluster.finish(retry.attempts[0]!))).toEqual([1, 1]);
   });
 
+  it('runs with its usual slots after ten minutes, because the item that blocks it may never end', () => {
+    const cluster = createCluster(2);
+    expect(stop(cluster, cluster.load(createJob('j', 100)), 1).attempts).toEqual([]);
+    const beat = (ms: number) => cluster.wait(ms).sendHeartbeat('node-1', 2).attempts;
+    expect(beat(599_000)).toEqual([]);
+    expect(beat(1_000)).toMatchObject([{ part: 'map:0-1~1' }]);
+  });
+
   it('lets the other items of its job use the nodes that are too busy for it', () => {
     const cluster = createCluster(2);
     join(cluster, 2, 0, node2);

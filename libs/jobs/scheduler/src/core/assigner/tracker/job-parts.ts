@@ -11,7 +11,9 @@ export interface TrackedPart {
   readonly tries: number;
   avoid: NodeId | undefined;
   /** The item was stopped for memory, so its retry gets more slots. */
-  readonly needsMemory: boolean;
+  needsMemory: boolean;
+  /** End of the wait for these slots. */
+  wideUntil?: number;
   /** Number of times that a node returned the part unfinished. */
   returned: number;
   lastAttempt: number;

@@ -20,6 +20,8 @@ export class TrackedJob {
   order = 0;
   /** Time at which the job fails if it has not ended. Infinity if it has no deadline. */
   deadline = Number.POSITIVE_INFINITY;
+  /** End of the wait of a retry that needs more slots. */
+  wideUntil: number | undefined;
   /** Number of workers for each slot that the `concurrency` of the job needs, at least 1. */
   crowding = 1;
   /** A request to change the state of the job is in progress. Until its reply, the job gets no attempt and no other such request. */
