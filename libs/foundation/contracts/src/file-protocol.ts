@@ -134,8 +134,8 @@ export const fileChangeSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('link'), path, file: z.int().min(0) }),
   /** Truncates a file to `keptBytes`, writes the pieces into it, and extends it to `bytes`. */
   z.object({ kind: z.literal('write'), ...written, keptBytes: bytes, bytes }),
-  /** With `newMode`, the file is created if it is missing. */
-  z.object({ kind: z.literal('append'), ...written, newMode: mode.optional() }),
+  /** With `newMode`, the file is created if it is missing. `header`, in Latin-1, is a first line that may be meant only for a new file. */
+  z.object({ kind: z.literal('append'), ...written, newMode: mode.optional(), header: z.string().max(256).optional() }),
   z.object({ kind: z.literal('attributes'), path, set }),
 ]);
 export type FileChange = z.infer<typeof fileChangeSchema>;

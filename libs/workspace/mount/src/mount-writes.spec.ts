@@ -149,6 +149,16 @@ it('writes one header into an empty file from two concurrent parts', async () =>
   expect(runHere('cat a')).toBe('head\nrow');
 });
 
+it.each([
+  ['{ [ -s /dev/stdout ] || echo head; echo row; } >> a', 'changed a', 'head\nrow'],
+  ['{ echo row; echo row; } >> a', 'done', 'row\nrow\nrow\nrow'],
+])('writes at most one header into a missing file: %s', async (line, second, content) => {
+  const parts = [await runPart(line), await runPart(line, 1)] as const;
+  expect(await apply(parts[0])).toBe('done');
+  expect(await apply(parts[1])).toBe(second);
+  expect(runHere('cat a')).toBe(content);
+});
+
 describe('a file that another process has open', () => {
   it.each([
     ['echo new > a', 'shared a', 'old\nlater\n'],

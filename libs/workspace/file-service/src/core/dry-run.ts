@@ -27,6 +27,8 @@ export interface Disk {
   areApart(one: string, other: string): boolean;
   /** Returns whether the disk of a folder has no room for a new entry. */
   isFull(folder: string): boolean;
+  /** Returns whether a file begins with a text in Latin-1. */
+  beginsWith(path: string, text: string): boolean;
 }
 
 /** A file, folder or link after some changes of a log. */

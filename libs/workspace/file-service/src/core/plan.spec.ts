@@ -52,6 +52,7 @@ const disk: Disk = {
       ? ['hidden']
       : Object.keys(entries).flatMap((one) => (getParent(one) === path ? getName(one) : [])),
   areApart: (...folders) => folders.includes('/p/mount'),
+  beginsWith: () => false,
   isFull: (path) => path === '/p/mount',
   findDenial: (path) => (path === '/p/fixed' ? 'EACCES' : undefined),
 };

@@ -177,6 +177,8 @@ class Planner {
       this.#setName(folder, path, { kind: 'file', device: folder.device, path, children: new Map(), isFinal: true });
     } else {
       if (entry?.kind !== 'file') throw conflict(path);
+      const header = change.kind === 'append' ? change.header : undefined;
+      if (header && entry.origin !== undefined && this.run.disk.beginsWith(entry.origin, header)) throw conflict(path);
       this.run.checkRight(entry);
       finish(entry, change, set.mode !== undefined || set.accessedNs !== undefined);
     }

@@ -1,4 +1,4 @@
-import { accessSync, constants, renameSync } from 'node:fs';
+import { accessSync, constants, readSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { encodeExactly } from '@das/bundles';
 import { createId, readSpareBytes } from '@das/platform/basics';
@@ -50,6 +50,17 @@ export function openDisk(inspector: Inspector, walker: Walker, staged: ReadonlyS
     list: (folder) => actOn(folder, () => listNames(walker, folder)).filter((name) => !staged.has(join(folder, name))),
     areApart: (one, other) => one !== other && areApart(walker, one, other),
     isFull: (folder) => actOn(folder, () => readSpareBytes(walker.enter(folder)) < (folderBytes += blockBytes)),
+    beginsWith(path, text) {
+      const head = Buffer.alloc(text.length);
+      const read = (descriptor: number): number => readSync(descriptor, head, 0, head.length, 0);
+      return (
+        head.toString(
+          'latin1',
+          0,
+          actOn(path, () => walker.open(path, constants.O_RDONLY, read)),
+        ) === text
+      );
+    },
     findDenial(path) {
       try {
         return void accessSync(walker.locate(path), constants.W_OK);

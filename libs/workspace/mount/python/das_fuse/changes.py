@@ -19,6 +19,8 @@ if TYPE_CHECKING:
     from .log import Log
     from .node import Node
 
+HEADER_SEARCH_BYTES = 64 * 1024
+
 
 def list_writes(log: Log, software: JsonObject) -> JsonObject:
     """Returns the `PartWrites`. Raises Fallback if the log cannot express the changes. `software`: the `SoftwareUse`
@@ -123,7 +125,9 @@ def add_new(changes: list[JsonObject], log: Log, new: dict[str, Node]) -> None:
         elif stat.S_ISLNK(node.mode):
             changes.append(wrap({'kind': 'symlink', 'path': path, 'target': node.target, 'set': times}))
         elif node in log.mergeable:
-            changes.append(wrap({'kind': 'append', 'path': path, 'newMode': mode, 'set': {}}, node))
+            changes.append(
+                wrap({'kind': 'append', 'path': path, 'newMode': mode, 'set': {}, **find_header(node)}, node)
+            )
         else:
             first[node] = len(changes)
             attributes = [
@@ -132,6 +136,12 @@ def add_new(changes: list[JsonObject], log: Log, new: dict[str, Node]) -> None:
             ]
             fields = {'bytes': node.content.size, 'set': {'mode': mode, **times}, 'attributes': attributes}
             changes.append(wrap({'kind': 'create', 'path': path, **fields}, node))
+
+
+def find_header(node: Node) -> JsonObject:
+    """Programs write a header into a file that they find empty. It is a first line that other lines follow, and differ from."""
+    first, *others = node.content.read(0, HEADER_SEARCH_BYTES).splitlines(keepends=True) or [b'']
+    return {'header': first[:256].decode('latin-1')} if others and first not in others else {}
 
 
 def describe_times(node: Node) -> JsonObject:
