@@ -83,3 +83,14 @@ it('a reboot stops a job, so the same line packs the rest', async () => {
   expect((await person.run(`das job ${person.firstJob}`)).stdout).toMatch(new RegExp(`cancelled[^]*${interrupted}`));
   person.expectOnce(pack, [held]);
 });
+
+it('a retry fails if the input of a finished item has changed, and its hint gives the result of a loop', async () => {
+  const { shell } = openTerminal();
+  await shell(`echo old > a; echo b > b; das run '[ {} = a -o -e go ] && cat {}' ::: a b`);
+  const refused = await shell('touch go; sleep 1; echo new > a; das retry last');
+  expect(refused).toMatchObject({ code: 2, stderr: expect.stringContaining('has changed after the result: a') });
+
+  await shell(/(?<= run: ).*das run.*/.exec(refused.stderr)![0]);
+
+  expect((await shell(`das run --resume '[ {} = a -o -e go ] && cat {}' ::: a b`)).stdout).toBe('new\nb\n');
+});

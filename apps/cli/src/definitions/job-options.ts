@@ -100,7 +100,8 @@ export const scriptFlags: Flags = {
     '--unordered': unorderedHelp,
     '--quiet': quietHelp,
     '--overwrite': 'replace files in --output-dir that have other content',
-    '--yes': 'let --resume or a retry continue although variables, or the commands of a joblog, have changed',
+    '--yes':
+      'let --resume or a retry continue although variables, input files or the commands of a joblog have changed',
   },
   code: {
     '--entry <file>': 'script to run in a folder or archive (default: main, job, __main__, index, or the only one)',

@@ -40,7 +40,7 @@ export interface JobMode {
   /** Must be called with the JSON text of each item that the client adds, before it is sent. @throws file system errors. */
   grantItem?(json: string): void;
   /** Names the files that have changed after the results that the submitted job has kept. Never throws. */
-  listChanges?(job: JobView): Promise<string[]>;
+  findChanges?(job: JobView): Promise<FileChanges>;
   /** Names the items of the ended job that the person must check. Never throws. */
   listInDoubt?(job: JobView): Promise<string[]>;
   /** Must be called when the job has ended, because an open question delays all output. */
@@ -53,3 +53,9 @@ export interface JobMode {
 export const toFileInput = ({ files }: FileList, readLines: InputPart['open']): InputPart[] => [
   { name: files.length === 1 ? (files[0]?.name ?? '') : `${files.length} files`, open: readLines },
 ];
+
+export interface FileChanges {
+  readonly notes: readonly string[];
+  /** Set if kept results belong to an earlier content of their input, and the person has not accepted that. */
+  readonly outdated?: { readonly message: string; readonly advice: string } | undefined;
+}

@@ -39,7 +39,7 @@ import {
 } from './create-manifest.js';
 import { grantItems, readPathItems } from './item-grants.js';
 import { resolveLocalProgram } from './local-program.js';
-import { type Draft, type JobMode, type OldCommand, toFileInput } from './mode.js';
+import { type FileChanges, type Draft, type JobMode, type OldCommand, toFileInput } from './mode.js';
 import { hasKeptItems, toEnding } from './series/abandoned-jobs.js';
 import type { FileNotes } from './series/file-notes.js';
 import { type Joined, joinSeries } from './series/join-series.js';
@@ -206,8 +206,14 @@ export class WorkspaceMode implements JobMode {
     }
   }
 
-  async listChanges(job: JobView): Promise<string[]> {
-    return hasKeptItems(job) ? this.#listFileNotes(job, (notes) => notes.listChanges()) : [];
+  async findChanges(job: JobView): Promise<FileChanges> {
+    let outdated: FileChanges['outdated'];
+    const find = async (files: FileNotes): Promise<string[]> => {
+      const found = await files.findChanges();
+      outdated = this.source.acceptsChanges === true ? undefined : found.outdated;
+      return [...found.notes];
+    };
+    return { notes: hasKeptItems(job) ? await this.#listFileNotes(job, find) : [], outdated };
   }
 
   async listInDoubt(job: JobView): Promise<string[]> {

@@ -117,7 +117,8 @@ export function toResubmission(
       annotations: [{ code: 'restHint' }],
     });
   const kept = items === 'failed' ? (counts?.committed ?? 0) : 0;
-  if (kept === 0) return { of: old.job, items };
+  const origin = { of: old.job, items, ...((old.functions.split || old.retry?.isSplit) && { isSplit: true }) };
+  if (kept === 0) return origin;
   checkKeptResults(old, spec);
   const causes = (['code', 'parameters', 'variables'] as const).filter((name) =>
     name === 'variables'
@@ -127,7 +128,7 @@ export function toResubmission(
   const before = old.retry?.mixed;
   const mixed =
     causes.length === 0 ? before : { items: kept, causes: [...new Set([...causes, ...(before?.causes ?? [])])] };
-  return { of: old.job, items, mixed };
+  return { ...origin, mixed };
 }
 
 /** The parts of a specification that determine the result of an item. */

@@ -6,6 +6,7 @@ import { withWaitNotes } from '../../client/wait-notes.js';
 import type { Context } from '../../context.js';
 import { suggestsRetry } from '../../core/status/cause-lines.js';
 import { formatSuspension } from '../../core/suspension.js';
+import { UsageError } from '../../core/parse.js';
 import { ExitError, exitCodes } from '../../errors.js';
 import type { Upload } from '../../input/input.js';
 import type { Draft, JobMode } from '../../modes/mode.js';
@@ -45,6 +46,8 @@ export class JobRun {
   #concurrency: string | undefined;
   #announcer: JobAnnouncer | undefined;
   #hasHungUp = false;
+  /** Set if the result would contain outdated items. The missing items still run, so that a later command can keep them. */
+  #refusal: UsageError | undefined;
   /** Progress and results are read side by side. If one reader fails, the other one must not keep this process running. */
   readonly #stop = new AbortController();
   readonly #removeListener: () => void;
@@ -117,10 +120,16 @@ export class JobRun {
       interrupt.onAccepted(job.id);
       const isDone = job.items.final && (job.keptItems ?? job.reused?.items) === job.items.total;
       for (const note of listNotes(job, output)) (isDone ? context.routine : context).note(note);
-      for (const note of (await mode.listChanges?.(job)) ?? []) context.note(note);
+      const { notes = [], outdated } = (await mode.findChanges?.(job)) ?? {};
+      for (const note of notes) context.note(note);
+      if (outdated)
+        this.#refusal = new UsageError(outdated.message, {
+          hint: `das results ${job.id} prints the result with them; ${outdated.advice}`,
+        });
       await this.hosts?.explainMounts(job);
       if (output.detach === true && (await this.#mayDetach())) await context.print(job, job.id);
       else await withJobHint(job.id, this.#follow(job, upload), formatNext(job.id, output));
+      if (this.#refusal) throw this.#refusal;
     } catch (thrown) {
       throw this.#hasHungUp ? new ExitError(exitCodes.hungUp) : interrupt.explain(thrown);
     } finally {
@@ -164,6 +173,8 @@ export class JobRun {
     const { context, mode, output, client, interrupt } = this;
     for (const message of await listInterrupted(new ManifestFolder(context.io.env), ended)) context.note(message);
     if (rest instanceof Error) throw explainOutputFailure(ended, rest);
+    if (this.#refusal && ended.state === 'succeeded') throw this.#refusal;
+    if (this.#refusal) context.note(`${this.#refusal.message}; ${this.#refusal.hint}`);
     if (ended.state === 'succeeded') await rest?.(ended);
     this.#announcer?.printOutcome(ended, output.gnuOutput?.skippedFailures);
     for (const note of (await mode.listInDoubt?.(ended)) ?? []) context.note(note);

@@ -4,6 +4,7 @@ import type { JobView } from '@das/contracts';
 import { parseTime } from '@das/kernel';
 import { type NamedFile, NamedFiles } from '@das/local-workspaces';
 import { formatCount } from '../../core/format.js';
+import type { FileChanges } from '../mode.js';
 import { hasKeptItems } from './abandoned-jobs.js';
 import { type InDoubtItem, type InDoubtContext, mayRepeat, readInDoubtItems } from './in-doubt-items.js';
 import { formatNames, replaceControlCharacters } from './names.js';
@@ -34,17 +35,20 @@ export class FileNotes {
     this.#files = new NamedFiles(context.manifest, job.inputFiles === true);
   }
 
-  /** Names the files that have changed after the results that the job has kept. */
-  async listChanges(): Promise<string[]> {
+  /** Names the files that have changed after the results that the job has kept. A corrected program keeps them on purpose. */
+  async findChanges(): Promise<FileChanges> {
     const { earlier, manifest } = this.context;
     const runs = await readRuns(this.context, earlier.slice(0, compared.jobsMax));
-    if (!runs.some(({ view }) => view.items.committed > 0)) return [];
+    if (!runs.some(({ view }) => view.items.committed > 0)) return { notes: [] };
     const scripts = this.#listChangedScripts(runs);
-    if (manifest.code.command?.values?.blocks !== undefined) return scripts;
+    if (manifest.code.command?.values?.blocks !== undefined) return { notes: scripts };
     if (runs.reduce((sum, { view }) => sum + view.items.total, this.job.items.total) > compared.itemsMax)
-      return [...scripts, 'these jobs have too many items to look for files that have changed after their result'];
+      return {
+        notes: [...scripts, 'these jobs have too many items to look for files that have changed after their result'],
+      };
     const older = `changed files are only found for the results of the newest ${compared.jobsMax} jobs`;
-    return [...scripts, ...(await this.#listChangedItems(runs)), ...(earlier.length > compared.jobsMax ? [older] : [])];
+    const notes = [...scripts, ...(earlier.length > compared.jobsMax ? [older] : [])];
+    return { notes, outdated: await this.#findChangedItems(runs) };
   }
 
   #listChangedScripts(runs: readonly EarlierRun[]): string[] {
@@ -63,7 +67,7 @@ export class FileNotes {
     );
   }
 
-  async #listChangedItems(runs: readonly EarlierRun[]): Promise<string[]> {
+  async #findChangedItems(runs: readonly EarlierRun[]): Promise<FileChanges['outdated']> {
     const { client } = this.context;
     const since = Math.min(...runs.map(({ startedAt }) => startedAt));
     const changeTimes = new Map<string, number>();
@@ -75,12 +79,12 @@ export class FileNotes {
     const resultTimes = await readResultTimes(client, runs, [...changeTimes.keys()], lagMs);
     const changed = [...changeTimes].filter(([text, at]) => at > (resultTimes.get(text) ?? Infinity));
     const items = changed.map(([text]) => this.#files.parse(text));
-    if (items.length === 0) return [];
+    if (items.length === 0) return undefined;
     const names = formatNames(items.map(showItem), namedMax);
-    return [
-      `the input of ${formatCount(items.length, 'kept item')} has changed after the result: ${names}`,
-      `to get new results, ${this.#formatAdvice(items)}`,
-    ];
+    return {
+      message: `the input of ${formatCount(items.length, 'kept item')} has changed after the result: ${names}`,
+      advice: `to get new results, ${this.#formatAdvice(items)}`,
+    };
   }
 
   /** Names the items of the ended job that have failed without a run, with their files and the command that runs them. */

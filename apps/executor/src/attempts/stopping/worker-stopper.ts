@@ -171,9 +171,10 @@ export function watchItemTime(
     else if (!worker.waitsForUs && !isWaiting()) ranMs += nowMs - checkedMs;
     last = position;
     checkedMs = nowMs;
-    if (ranMs < itemMs * Math.max(1, startedUpTo - (item ?? startedUpTo))) return;
+    const running = Math.max(1, startedUpTo - (item ?? startedUpTo));
+    if (ranMs < itemMs * running) return;
     cancel();
-    onExceeded(item);
+    onExceeded(running === 1 ? item : undefined);
   });
   return cancel;
 }

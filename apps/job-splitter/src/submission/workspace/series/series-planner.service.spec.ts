@@ -134,6 +134,11 @@ it('keeps the newest result of each item, and says from when they are', async ()
     notes: [expect.stringMatching(/^resumed 2 of 4 items from 2 jobs, the oldest started 1 min/)],
   }));
 
+it('keeps no result of a later job for the items of a `split`', async () => {
+  const spec = { options: {}, retry: { of: 'j-1', items: 'failed', isSplit: true } };
+  expect((await submit({ items: 'a b' }, [{ items: 'a+ b+' }, { items: 'a b' }], { spec })).kept).toEqual([]);
+});
+
 it('takes results from the journals, and names the interrupted items by their new numbers', async () => {
   const entry = { interrupted: [{ item: 2, text: 'c' }], uncertain: [{ from: 0, to: 9 }] };
   const { runs, notes } = await submit({ items: 'b c d' }, [

@@ -44,8 +44,9 @@ export class SeriesPlannerService {
    * Creates the job with `create`. The reply has further notes, which say what was kept.
    * @throws Fault JOB_UNFINISHED if the job would run an item of an open one; REQUEST_INVALID if its finished items are unknown.
    */
-  async submit({ job, blocks, series, caller }: SeriesSubmission, create: Create): Promise<JobRecord> {
+  async submit({ job, blocks, series: listed, caller }: SeriesSubmission, create: Create): Promise<JobRecord> {
     const { spec } = job;
+    const series = omitOtherSplits(listed, spec);
     const maySee = (owner: string): boolean => (getVisibleOwner(caller) ?? owner) === owner;
     const { store, results, earlier, clock, events } = this;
     const search = new SeriesSearch(
@@ -84,6 +85,11 @@ export class SeriesPlannerService {
     const source = await search.read(newest);
     return source !== undefined && (source.record.spec.inDoubt !== undefined || (jobs.length > 1 && !hasBegun(source)));
   }
+}
+
+/** A later job has called `split` itself, for example with a query to a server that has changed. So its results belong to other items. */
+function omitOtherSplits(series: Series, { retry }: JobSpec): Series {
+  return retry?.isSplit === true ? { ...series, jobs: series.jobs.filter(({ job }) => job === retry.of) } : series;
 }
 
 const hasItemsAtStart = ({ input }: JobSpec): boolean =>
