@@ -1,3 +1,4 @@
+import { hasTrait } from '@das/contracts';
 import type { Script } from './types.js';
 
 /** CommonJS offers both `require` and `import()`, and compilers convert one into the other. */
@@ -55,10 +56,7 @@ export function toExpression(code: (...args: never) => unknown): string {
 }
 
 /** Returns the defaults that make a job give the results of a loop, or fail. An instance would arrive with the fields that its class hides. */
-export const requireSameResults = (code: unknown): { readonly strictJson?: true } =>
-  typeof code === 'object' &&
-  code !== null &&
-  'language' in code &&
-  (code.language === 'python' || code.language === 'command')
-    ? {}
-    : { strictJson: true };
+export function requireSameResults(code: unknown): { readonly strictJson?: true } {
+  const { language } = Object(code) as Partial<Script>;
+  return hasTrait(language, 'usesPythonPackages') || hasTrait(language, 'runsCommand') ? {} : { strictJson: true };
+}

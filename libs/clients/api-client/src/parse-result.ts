@@ -1,5 +1,5 @@
 const longInteger = /^-?\d{16,}$/;
-const stringOrNumber = /"(?:[^"\\]+|\\.)*"|-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?/g;
+const stringOrNumber = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?/g;
 
 /** Like `JSON.parse`, but an integer whose digits a number would change becomes a `bigint`. @throws SyntaxError. */
 export function parseResult(json: string): unknown {

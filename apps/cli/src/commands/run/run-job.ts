@@ -174,7 +174,7 @@ export class JobRun {
     for (const message of await listInterrupted(new ManifestFolder(context.io.env), ended)) context.note(message);
     if (rest instanceof Error) throw explainOutputFailure(ended, rest);
     if (this.#refusal && ended.state === 'succeeded') throw this.#refusal;
-    if (this.#refusal) context.note(`${this.#refusal.message}; ${this.#refusal.hint}`);
+    if (this.#refusal) context.note(this.#refusal.message);
     if (ended.state === 'succeeded') await rest?.(ended);
     this.#announcer?.printOutcome(ended, output.gnuOutput?.skippedFailures);
     for (const note of (await mode.listInDoubt?.(ended)) ?? []) context.note(note);
