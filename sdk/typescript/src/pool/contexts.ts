@@ -9,7 +9,7 @@ export interface ContextHook<Value> {
   readonly restore: (value: Value, run: () => unknown) => unknown;
 }
 
-/** The captured values, by the names of their hooks. @internal */
+/** The captured values, by the names of their hooks. */
 export type CapturedContext = Record<string, unknown>;
 
 const registryKey = Symbol.for('das-node.contexts');
@@ -40,7 +40,7 @@ export function registerContext<Value>(name: string, hook: ContextHook<Value>): 
   getHooks().set(name, hook as ContextHook<unknown>);
 }
 
-/** Returns a copy of the current values, or undefined if there are none. `toJson` returns undefined for a value that it refuses. @internal */
+/** Returns a copy of the current values, or undefined if there are none. `toJson` returns undefined for a value that it refuses. */
 export function captureValues(toJson: (value: unknown) => string | undefined): CapturedContext | undefined {
   let captured: CapturedContext | undefined;
   for (const [name, hook] of getHooks()) {
@@ -56,7 +56,7 @@ export function captureValues(toJson: (value: unknown) => string | undefined): C
   return captured;
 }
 
-/** Calls `run` within the captured context. @throws Fail if a hook is missing, or does not call `run`. @internal */
+/** Calls `run` within the captured context. @throws Fail if a hook is missing, or does not call `run`. */
 export function restoreContext(captured: CapturedContext | undefined, run: () => unknown): unknown {
   if (captured === undefined) return run();
   return Object.entries(captured).reduceRight(

@@ -1,4 +1,6 @@
-import { mkdirSync } from 'node:fs';
+import { accessSync, chmodSync, constants, mkdirSync, readdirSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { tryOr } from '@das/kernel';
 import { readEnvironment } from '@das/platform/basics';
 import { Differences } from './differences.js';
 import { guardListings } from './files.js';
@@ -28,15 +30,24 @@ export function guardWorker({ withheld, sandbox }: WorkerGaps, folder: string): 
     if (names.has(name)) throw differences.create(explainWithheld(name));
   };
   if (names.size > 0) guardVariables((name) => names.has(name), checkVariable);
-  if (sandbox !== undefined) enterReadOnlyFolder(sandbox.hasFiles ? folder : undefined);
-  if (sandbox !== undefined && sandbox.leftOut.length > 0)
-    guardListings(folder, sandbox.leftOut, (message) => differences.create(message));
+  if (sandbox !== undefined) {
+    enterReadOnlyFolder(sandbox.hasFiles ? folder : undefined);
+    for (const one of sandbox.leftOut.length === 0 ? [] : new Set([folder, process.cwd()]))
+      guardListings(one, sandbox.leftOut, (message) => differences.create(message));
+  }
   return { differences, checkVariable: names.size > 0 ? checkVariable : undefined };
 }
 
 /** A file in a writable working directory would vanish with the worker, although its item has succeeded. */
 function enterReadOnlyFolder(codeFolder: string | undefined): void {
-  const empty = '.das-empty';
-  if (codeFolder === undefined) mkdirSync(empty, { mode: 0o500 });
-  process.chdir(codeFolder ?? empty);
+  if (codeFolder !== undefined && !isWritable(codeFolder)) return process.chdir(codeFolder);
+  // Without namespaces, the worker can be the owner of the node's code cache.
+  const links = '.das-folder';
+  mkdirSync(links);
+  for (const name of codeFolder === undefined ? [] : readdirSync(codeFolder))
+    symlinkSync(join(codeFolder!, name), join(links, name));
+  chmodSync(links, 0o500);
+  process.chdir(links);
 }
+
+const isWritable = (folder: string): boolean => tryOr(() => accessSync(folder, constants.W_OK) === undefined, false);
