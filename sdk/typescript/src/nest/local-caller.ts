@@ -38,9 +38,12 @@ export class LocalCaller implements Caller {
   ): Promise<LocalCaller> {
     const worker = new LocalWorker(options);
     const start = () => core.NestFactory.createApplicationContext(module, { abortOnError: false });
-    const context = await worker.run(() =>
-      startingModule.run(module.name, () => inheritOverrides(application, guardIfConfigService, start)),
-    );
+    const context = await worker
+      .run(() => startingModule.run(module.name, () => inheritOverrides(application, guardIfConfigService, start)))
+      .catch((thrown: unknown) => {
+        worker.close();
+        throw thrown;
+      });
     const host = new ProviderHost({ core, common }, context);
     // Nest has one logger for each process, and here it belongs to the test. So the module's logger is only checked.
     await host.findLogger();
@@ -81,6 +84,6 @@ export class LocalCaller implements Caller {
   }
 
   close(): Promise<void> {
-    return this.host.close();
+    return this.host.close().finally(() => this.worker.close());
   }
 }

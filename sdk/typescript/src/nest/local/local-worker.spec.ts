@@ -1,4 +1,4 @@
-// @isolated A local pool guards `process.env` and `node:fs` for good.
+// @isolated A local pool replaces `process.env`, and the hook stays registered.
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { writeFile } from 'node:fs/promises';
 import { Inject, Injectable, Module } from '@nestjs/common';

@@ -13,6 +13,8 @@ import type { PoolOptions } from '../../types.js';
 const outside = new AsyncResource('DAS_LOCAL_WORKER');
 const running = new AsyncLocalStorage<LocalWorker>();
 const guarded = new WeakSet<object>();
+const sandboxed = new Set<LocalWorker>();
+let writeGuards: ReadonlyArray<() => void> = [];
 
 export class LocalWorker {
   readonly #differences = new Differences();
@@ -31,7 +33,12 @@ export class LocalWorker {
     this.#withheld = new Set(isLimited ? listOmitted(options, processContext) : []);
     this.#folder = processContext.folder;
     if (isLimited) guardEnvironment();
-    if (sandbox === true) guardWrites();
+    if (sandbox === true && sandboxed.add(this).size === 1) writeGuards = guardWrites();
+  }
+
+  /** All test files of a Jest process share `node:fs`, so a guard that stayed would keep its file in memory. */
+  close(): void {
+    if (sandboxed.delete(this) && sandboxed.size === 0) for (const undo of writeGuards) undo();
   }
 
   /** Calls `run` without the asynchronous context of its caller. */
@@ -93,15 +100,14 @@ const opensForWriting = (flags: unknown): boolean =>
     ? (flags & (constants.O_WRONLY | constants.O_RDWR)) !== 0
     : typeof flags === 'string' && /[wa+]/.test(flags);
 
-function guardWrites(): void {
-  if (guarded.has(guardWrites)) return;
-  guarded.add(guardWrites);
+function guardWrites(): Array<() => void> {
   const targets = { writeFile: 0, appendFile: 0, mkdir: 0, open: 0, rm: 0, unlink: 0, copyFile: 1, rename: 1 };
-  for (const [name, at] of Object.entries(targets))
+  return Object.entries(targets).map(([name, at]) =>
     guardFileFunction(name, (args) => {
       const worker = running.getStore();
       const path = worker && (name !== 'open' || opensForWriting(args[1])) ? toPath(args[at]) : undefined;
       if (path === undefined || worker?.isReadOnly(path) !== true) return undefined;
       return Object.assign(new Error(`EROFS: read-only file system, ${name} '${path}'`), { code: 'EROFS', path });
-    });
+    }),
+  );
 }

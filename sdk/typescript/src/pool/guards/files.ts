@@ -8,8 +8,9 @@ type Functions = Record<string, (...args: unknown[]) => unknown>;
 /** Returns the error for a call of `node:fs`, or undefined to permit it. */
 type FindError = (args: readonly unknown[]) => Error | undefined;
 
-/** Lets the three forms of a function of `node:fs` fail, each in its own way. */
-export function guardFileFunction(name: string, findError: FindError): void {
+/** Lets the three forms of a function of `node:fs` fail, each in its own way. Returns a function that undoes this. */
+export function guardFileFunction(name: string, findError: FindError): () => void {
+  const undos: Array<() => unknown> = [];
   function wrap(owner: Functions, key: string, fail: (error: Error, args: unknown[]) => unknown): void {
     const original = owner[key]!;
     const guarded = (...args: unknown[]): unknown => {
@@ -17,6 +18,7 @@ export function guardFileFunction(name: string, findError: FindError): void {
       return error === undefined ? original(...args) : fail(error, args);
     };
     owner[key] = Object.defineProperties(guarded, Object.getOwnPropertyDescriptors(original));
+    undos.push(() => owner[key] === guarded && (owner[key] = original));
   }
   const plain = fs as unknown as Functions;
   wrap(plain, `${name}Sync`, (error) => {
@@ -25,6 +27,10 @@ export function guardFileFunction(name: string, findError: FindError): void {
   wrap(plain, name, (error, args) => process.nextTick(args.at(-1) as () => void, error));
   wrap(fs.promises as unknown as Functions, name, (error) => Promise.reject(error));
   syncBuiltinESMExports();
+  return () => {
+    for (const undo of undos) undo();
+    syncBuiltinESMExports();
+  };
 }
 
 /** Returns the absolute path for an argument of `node:fs`, or undefined for a file descriptor. */

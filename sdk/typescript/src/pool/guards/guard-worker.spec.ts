@@ -1,5 +1,6 @@
-// @isolated A guard changes `node:fs` for good.
+// @isolated A guard changes `node:fs` and the working directory.
 import fs from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { guardWorker } from './guard-worker.js';
@@ -7,6 +8,8 @@ import { guardWorker } from './guard-worker.js';
 const first = process.cwd();
 const home = fs.realpathSync(createTestFolder());
 const code = fs.realpathSync(createTestFolder());
+const { readdir, readdirSync, opendir, opendirSync } = fs;
+const promises = { ...fs.promises };
 let guards: ReturnType<typeof guardWorker>;
 
 beforeAll(() => {
@@ -18,6 +21,9 @@ beforeAll(() => {
   );
 });
 afterAll(() => {
+  Object.assign(fs, { readdir, readdirSync, opendir, opendirSync });
+  Object.assign(fs.promises, { readdir: promises.readdir, opendir: promises.opendir });
+  syncBuiltinESMExports();
   fs.chmodSync('.', 0o700);
   process.chdir(first);
 });
