@@ -9,7 +9,7 @@ import { formatSuspension } from '../../core/suspension.js';
 import { UsageError } from '../../core/parse.js';
 import { ExitError, exitCodes } from '../../errors.js';
 import type { Upload } from '../../input/input.js';
-import type { Draft, JobMode } from '../../modes/mode.js';
+import type { FileChanges, Draft, JobMode } from '../../modes/mode.js';
 import { checkLateChanges } from '../../modes/series/late-changes.js';
 import { listInterrupted } from '../../modes/series/leftovers.js';
 import { printCauses, readLocalCauses } from '../../output/node-statistics.js';
@@ -47,7 +47,7 @@ export class JobRun {
   #announcer: JobAnnouncer | undefined;
   #hasHungUp = false;
   /** Set if the result would contain outdated items. The missing items still run, so that a later command can keep them. */
-  #refusal: UsageError | undefined;
+  #outdated: FileChanges['outdated'];
   /** Progress and results are read side by side. If one reader fails, the other one must not keep this process running. */
   readonly #stop = new AbortController();
   readonly #removeListener: () => void;
@@ -122,14 +122,11 @@ export class JobRun {
       for (const note of listNotes(job, output)) (isDone ? context.routine : context).note(note);
       const { notes = [], outdated } = (await mode.findChanges?.(job)) ?? {};
       for (const note of notes) context.note(note);
-      if (outdated)
-        this.#refusal = new UsageError(outdated.message, {
-          hint: `das results ${job.id} prints the result with them; ${outdated.advice}`,
-        });
+      this.#outdated = outdated;
       await this.hosts?.explainMounts(job);
       if (output.detach === true && (await this.#mayDetach())) await context.print(job, job.id);
       else await withJobHint(job.id, this.#follow(job, upload), formatNext(job.id, output));
-      if (this.#refusal) throw this.#refusal;
+      this.#checkOutdated(job);
     } catch (thrown) {
       throw this.#hasHungUp ? new ExitError(exitCodes.hungUp) : interrupt.explain(thrown);
     } finally {
@@ -173,8 +170,7 @@ export class JobRun {
     const { context, mode, output, client, interrupt } = this;
     for (const message of await listInterrupted(new ManifestFolder(context.io.env), ended)) context.note(message);
     if (rest instanceof Error) throw explainOutputFailure(ended, rest);
-    if (this.#refusal && ended.state === 'succeeded') throw this.#refusal;
-    if (this.#refusal) context.note(this.#refusal.message);
+    this.#checkOutdated(ended);
     if (ended.state === 'succeeded') await rest?.(ended);
     this.#announcer?.printOutcome(ended, output.gnuOutput?.skippedFailures);
     for (const note of (await mode.listInDoubt?.(ended)) ?? []) context.note(note);
@@ -182,6 +178,15 @@ export class JobRun {
     // The job succeeds if its last items were running, or if Ctrl-C has also ended its pipe. The person's script must stop all the same.
     if ((ended.open !== undefined || mode.isWorkspaceJob) && interrupt.cancelled)
       throw new ExitError(exitCodes.cancelled);
+  }
+
+  /** A job that has failed reports its own failure. @throws UsageError. */
+  #checkOutdated({ id, state }: JobView): void {
+    if (this.#outdated === undefined) return;
+    const { message, advice } = this.#outdated;
+    if (state !== 'failed' && state !== 'cancelled')
+      throw new UsageError(message, { hint: `das results ${id} prints the result with them; ${advice}` });
+    for (const note of [message, advice]) this.context.note(note);
   }
 
   async #close(): Promise<void> {
