@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 class CopyingOverlay(Overlay):
     """The executor discards the removals of the log. So the new name of a renamed file needs its own content."""
 
-    def rename(self, folder: Node, name: str, new_folder: Node, new_name: str) -> None:
+    def rename(self, folder: Node, name: str, new_folder: Node, new_name: str, may_replace: bool) -> None:
         node = self._require(folder, name)
         if node.zone == 'work' and not node.is_new:
             # The overlay file system of Linux gives this answer too, and `mv` then copies the folder.
@@ -25,7 +25,7 @@ class CopyingOverlay(Overlay):
             self._make_new(node, new_folder)
             # If the rename fails, the new file has the old name.
             self.log.names[folder, name] = None
-        super().rename(folder, name, new_folder, new_name)
+        super().rename(folder, name, new_folder, new_name, may_replace)
 
     def _make_new(self, node: Node, folder: Node) -> None:
         """Turns a file of the submitter into one that the item has created. Open handles stay valid."""
