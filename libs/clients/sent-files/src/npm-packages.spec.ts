@@ -117,7 +117,8 @@ describe('the npm packages of a script', () => {
     it('are refused until .dasignore lists their private files', async () => {
       await expect(listSent()).rejects.toThrow('decision: .netrc, conf/.ssh/config, conf/db.env, key.txt, own/a.js, …');
       decide(...hidden, 'vars');
-      expect(await listSent()).toEqual(['index.js', 'package.json']);
+      write('repo/a/credentials.js.map');
+      expect(await listSent()).toEqual(['credentials.js.map', 'index.js', 'package.json']);
     });
 
     it('send a hidden file only if their code imports it, or if .dasignore says so', async () => {

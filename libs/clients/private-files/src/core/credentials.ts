@@ -24,7 +24,7 @@ const placeInPath = new RegExp(`(^|/)(${hiddenPlaces.join('|')})(/|$)`);
 
 const secretName =
   /^(\.?(\w+[_-])?tokens?|\.?(git-)?credentials.*|\.(\w*[_-])?[zR]?history|[._]netrc|\.authinfo|\.pgpass|krb5cc_.*|x509up_.*)$|\.(tfstate(\.backup)?|kdbx|p12|pfx|keytab)$/;
-const codeName = /\.([cm]?[jt]sx?|pyi?|pyc|rb|go|rs|java|[ch](pp)?|md|rst|html)$/;
+const codeName = /\.([cm]?[jt]sx?(\.map)?|pyi?|pyc|rb|go|rs|java|[ch](pp)?|md|rst|html)$/;
 const settingName = /^\.?[^.]*$|^\.env\.|\.(env|json|ya?ml|toml|ini|cfg|co?nf|config|properties|tfvars|xml)$/;
 /** Conda and Conan save variables in such files, which a shell reads. */
 const shellName = /\.((ba|c|z|fi)?sh|ps1)$/;
