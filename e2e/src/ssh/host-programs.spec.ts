@@ -140,7 +140,7 @@ describe('a host without /dev/fuse', () => {
     expect(await site.laptop.run('cd script; das failures last')).toContain('lab1 lacks python3');
   });
 
-  it('leaves an item that moves its input away to the laptop', async () => {
+  it('fails an item that moves its input away, and its retry runs on the laptop', async () => {
     const { laptop } = site;
     const held = new HeldItems([laptop, site.getServer('lab1')]);
     const job = laptop.shell(`mkdir moves; cd moves; echo 1 >1; echo 2 >2; echo 'mv $1 /var/tmp/' >move
@@ -148,9 +148,10 @@ describe('a host without /dev/fuse', () => {
     await held.waitOn(job, site.getServer('lab1'));
 
     expect(await held.releaseUntil(job)).toMatchObject({
-      code: 0,
-      stderr: expect.stringContaining('moves or deletes'),
+      code: 1,
+      stderr: expect.stringMatching(/moves or deletes[^]*run das retry/),
     });
+    expect(await held.releaseUntil(laptop.shell('cd moves; das retry last'))).toMatchObject({ code: 0 });
     expect(await laptop.run('cat /var/tmp/[12]')).toBe('1\n2');
   });
 
