@@ -43,7 +43,7 @@ it('leaves only the values of users open', () => {
     ...Object.values(components.messages).map((one) => one.payload),
   ];
   const open = new Set(schemas.flatMap((schema) => listOpenFields(schema, 'the payload')));
-  assert.deepEqual(open, new Set(['context', 'items', 'metadata', 'params', 'value', 'values']));
+  assert.deepEqual(open, new Set(['callerContext', 'context', 'items', 'metadata', 'params', 'value', 'values']));
 });
 
 it('gives each service the lowest role that permits its messages', () => {
