@@ -133,7 +133,7 @@ def hint_of(thrown: BaseException) -> str | None:
         return 'the machine refused the memory, whatever the limit of the job is; request less at once'
     if isinstance(thrown, RecursionError):
         return 'nested too deeply'
-    if type(thrown).__module__ == 'locale' and str(thrown) == 'unsupported locale setting':
+    if (type(thrown).__module__, type(thrown).__name__) == ('locale', 'Error'):
         return (
             'this node lacks the locale; install it there, or pass another one in the variable LC_ALL, such as C.UTF-8'
         )
