@@ -348,7 +348,7 @@ describe('an attempt that ends with an error', () => {
     ['any other error', new Error('broken'), 'abandoned'],
   ])('frees its slot and reports after %s', async (_, error, outcome) => {
     const publish = jest.fn();
-    const environments = { create: () => ({ open: () => Promise.reject(error) }) };
+    const environments = { create: () => ({ open: () => Promise.reject(error), mayHaveEffects: () => false }) };
     const shell = await startShell(createServices(new FakeClock(), createPrintingWorker(), { environments }), publish);
     const assignments = [toAssignment('gather'), toAssignment('main')];
     shell.assign({ leaderRef: { term: 1 }, spec: createSpec(), assignments } as never);

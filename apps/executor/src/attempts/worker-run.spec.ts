@@ -39,7 +39,7 @@ async function listCalls(facts: readonly Fact[]): Promise<string[]> {
   const run = new WorkerRun(services, task);
   jest.spyOn(run.early, 'isRequested', 'get').mockReturnValue(facts.includes('finishesEarly'));
   jest.spyOn(run.early, 'end').mockImplementation(async () => record('end early')());
-  const results = services.results.create(task, run, { open: jest.fn() });
+  const results = services.results.create(task, run, { open: jest.fn(), mayHaveEffects: () => false });
   await run.run(new PartRecall(results, clock, signal), { onBegun: quiet, onDivided: quiet }).catch(record('throw'));
   expect({ worker: run.worker, aborted: input.signal.aborted }).toEqual({ worker: undefined, aborted: true });
   return calls;

@@ -4,7 +4,7 @@ import { EnvironmentsService } from './environments.service.js';
 import type { Sandboxes } from './sandboxes.js';
 
 const sandboxes = { open: async () => emptySetup } as unknown as Sandboxes;
-const ofExtension: Environment = { open: jest.fn() };
+const ofExtension: Environment = { open: jest.fn(), mayHaveEffects: () => true };
 const extension = { createEnvironment: () => ofExtension } as unknown as WorkspaceJobs;
 const sandboxed = { spec: {} } as AttemptView;
 const inWorkspace = { spec: { workspace: { id: 'w' } } } as AttemptView;

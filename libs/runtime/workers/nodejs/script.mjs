@@ -55,7 +55,7 @@ export class Script {
   #startUp;
   #functions = new Map();
   /** @throws Error if the loaded modules are newer than the job. */
-  #checkVersion = () => undefined;
+  #checkVersion = () => {};
 
   constructor(head, state, sources) {
     this.#state = state;

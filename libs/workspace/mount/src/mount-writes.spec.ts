@@ -150,13 +150,13 @@ it('writes one header into an empty file from two concurrent parts', async () =>
 });
 
 it.each([
-  ['([ -s /dev/stdout ] || echo head; echo row) >> fresh', 'changed fresh', 'head\nrow'],
-  ['(echo row; echo row) >> fresh', 'done', 'row\nrow\nrow\nrow'],
+  ['([ -s /dev/stdout ] || echo head; echo row) >> with.csv', 'changed with.csv', 'head\nrow'],
+  ['(echo row; echo row) >> without.csv', 'done', 'row\nrow\nrow\nrow'],
 ])('writes at most one header into a missing file: %s', async (line, second, content) => {
   const parts = [await runPart(line), await runPart(line, 1)] as const;
   expect(await apply(parts[0])).toBe('done');
   expect(await apply(parts[1])).toBe(second);
-  expect(runHere('cat fresh')).toBe(content);
+  expect(runHere('cat *.csv')).toBe(content);
 });
 
 describe('a file that another process has open', () => {

@@ -30,6 +30,8 @@ kept: dict[str, Any] = {}
 _texts: dict[Key, str] = {}
 # How often the caller has replaced the value of a variable.
 changes = 0
+# How many random generators this worker has unpickled.
+received_generators = 0
 # An initializer is the way to set a variable that cannot travel.
 has_initializer = False
 _pending: dict[Key, str] = {}
@@ -143,7 +145,6 @@ def _define(key: Key) -> None:
 
 
 def _define_in_module(key: Key, text: str) -> None:
-    from . import streams
     from .module_variables import update
 
     try:
@@ -151,13 +152,13 @@ def _define_in_module(key: Key, text: str) -> None:
     except ImportError:
         # The code may import the module only on a path that this call does not take.
         return
-    owner, received = reduce(getattr, key[1].split('.')[:-1], module), streams.received
+    owner, received = reduce(getattr, key[1].split('.')[:-1], module), received_generators
     try:
         values = _decode(text)
     except Exception as error:
         values = {key[1]: Unsent(key, str(error)), '__file__': ''}
     if type(values[key[1]]) is not Unsent:
-        update(owner, key, values[key[1]], values['__file__'], has_generator=streams.received > received)
+        update(owner, key, values[key[1]], values['__file__'], has_generator=received_generators > received)
     elif not has_initializer:
         setattr(owner, key[1].rpartition('.')[2], values[key[1]])
 

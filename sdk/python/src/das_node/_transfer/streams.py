@@ -13,7 +13,7 @@ from functools import lru_cache
 from hashlib import blake2b
 from typing import Any
 
-from . import internals
+from . import internals, namespace
 from .namespace import find, get_main_globals, read
 
 GENERATORS = (
@@ -164,17 +164,12 @@ def _attach(generator: Any, method: str, *arguments: object) -> tuple[Any, ...]:
     return create, created_from, (state, method, arguments), None, None, receive
 
 
-# The number of generators that this worker has received.
-received = 0
-
-
 def receive(generator: Any, sent: tuple[Any, str, tuple[Any, ...]]) -> None:
     """Runs in a worker. Restores a generator, and passes it to the streams of the worker."""
-    global received
     state, method, arguments = sent
     if state is not None:
         generator.__setstate__(state)
-    received += 1
+    namespace.received_generators += 1
     if streams := find_streams():
         getattr(streams, method)(generator, *arguments)
 
