@@ -1,10 +1,13 @@
 """A call fails with the cause where its result would differ from that of a loop."""
 
+import os
 import tempfile
 
 import numpy
 import pytest
 from helpers import TIMEOUT
+
+from das_node import Cluster
 
 CALL = """
 from das_node import Executor
@@ -65,3 +68,14 @@ def test_a_write_to_the_copy_of_a_memmap_fails(cluster, size):
             TIMEOUT
         )
     assert 'read-only' in str(error) and 'Return the values' in str(error.__cause__)
+
+
+def test_a_sandbox_refuses_a_file_that_would_vanish_with_its_working_directory(cluster):
+    def write(find_folder):
+        with open(os.path.join(find_folder(), 'export.csv'), 'w') as file:
+            return file.write('row')
+
+    with Cluster(sandbox=True) as own:
+        error = own.submit(write, str).exception(TIMEOUT)
+        assert isinstance(error, OSError) and 'write=' in str(error.__cause__)
+        assert own.submit(write, tempfile.gettempdir).result(TIMEOUT) == 3

@@ -61,9 +61,9 @@ def test_wrong_keywords_are_refused(cluster):
         list(cluster.map(abs, [1], rate='fast'))
 
 
-def test_a_call_warns_if_a_later_one_in_its_process_has_changed_its_global_variables(run_python):
+def test_a_call_fails_if_a_later_one_in_its_process_has_changed_its_global_variables(run_python):
     program = f"""
-        import threading, warnings
+        import threading
         from das_node import Executor
         def prepare():
             threading.began, threading.barrier = threading.Event(), threading.Barrier(2)
@@ -75,7 +75,7 @@ def test_a_call_warns_if_a_later_one_in_its_process_has_changed_its_global_varia
             def __reduce__(self):
                 return lambda: threading.began.wait({TIMEOUT}), ()
         pool = Executor(1, initializer=prepare, items_per_slot=2, items_per_part=2)
-        with warnings.catch_warnings(record=True) as caught, pool:
+        with pool:
             pool.submit(int).result()
             # Only the calls of one request overlap.
             with pool._pool._lock:
@@ -83,7 +83,6 @@ def test_a_call_warns_if_a_later_one_in_its_process_has_changed_its_global_varia
                 first = pool.submit(read)
                 step = 2
                 second = pool.submit(lambda _, function: function(), Late(), read)
-            print(first.result(), second.result())
-        print(any('global variables of a later one' in str(one.message) for one in caught))
+            print('global variables of a later one' in str(first.exception()), second.result())
     """
-    assert run_python(program) == ['2 2', 'True']
+    assert run_python(program) == ['True 2']

@@ -61,11 +61,12 @@ def test_a_module_sees_what_it_sees_after_spawn(run_python, tmp_path, monkeypatc
     assert ours == spawned
 
 
-def test_a_sandbox_has_the_command_line_and_warns_of_its_assertions(start_python, tmp_path):
+def test_a_sandbox_has_the_command_line_and_refuses_the_option_o(start_python, run_python, tmp_path):
     (tmp_path / 'model.py').write_text('import sys\ndef look(words=sys.argv[1:]): return words')
     program = 'import das_node, model; print(das_node.Cluster(sandbox=True).submit(model.look).result())'
-    out, err = start_python(program, '-O', 'main.py', '--fast').communicate(timeout=TIMEOUT)
-    assert out == "['--fast']\n" and 'without your option -O' in err
+    assert run_python(program, 'main.py', '--fast') == ["['--fast']"]
+    out, err = start_python(program, '-O', 'main.py').communicate(timeout=TIMEOUT)
+    assert out == '' and 'ValueError: a sandbox lacks the option -O' in err
 
 
 def test_each_map_has_the_command_line_of_its_moment(cluster, monkeypatch):

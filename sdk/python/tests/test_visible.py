@@ -135,7 +135,7 @@ def test_each_call_counts_for_its_machine_also_in_a_chunk(cluster):
 def test_discarded_files_are_a_warning(cluster, monkeypatch):
     monkeypatch.setattr(session, 'CLOSE_PATIENCE', TIMEOUT)
     with pytest.warns(DasWarning, match='left.txt. is not returned'), Cluster(sandbox=True) as own:
-        own.submit(lambda: open('left.txt', 'w').close()).result(TIMEOUT)
+        own.submit(lambda: open(os.path.expanduser('~/left.txt'), 'w').close()).result(TIMEOUT)
 
 
 def test_a_job_that_waits_is_a_warning(cluster, recwarn):

@@ -61,13 +61,43 @@ class SentStateTest(ClientTest):
         Path('site-packages/matplotlib.py').unlink()
         self.assertEqual(self.run_program(WORKER.format(is_workspace_job=False)), '0.333 None')
 
-    def test_the_scalars_in_the_objects_of_a_package_arrive_or_warn(self):
+    def test_the_scalars_in_the_objects_of_a_package_arrive(self):
         self.install('pkg', PACKAGE)
         self.run_program(
             'import pkg; pkg.conf.flag = pkg.backend.exact = True\nsend(lambda: (pkg.conf.flag, pkg.backend.exact))'
         )
-        self.assertEqual(self.run_program(WORKER.format(is_workspace_job=True)), '(True, True) None')
-        self.assertIn("the node's value of pkg.conf.flag", self.run_program(WORKER.format(is_workspace_job=False)))
+        for is_workspace_job in (True, False):
+            self.assertEqual(self.run_program(WORKER.format(is_workspace_job=is_workspace_job)), '(True, True) None')
+
+    def test_a_sandbox_keeps_the_constants_that_describe_its_machine(self):
+        self.install('pkg', 'import os\nDATA = os.path.join(os.path.dirname(__file__), "data")')
+        self.run_program(
+            'import os, pkg; os.linesep, pkg.DATA = "\\r\\n", "/Users/ann/data"\n'
+            'send(lambda: (len(os.linesep), pkg.DATA.endswith("site-packages/data")))'
+        )
+        self.assertEqual(self.run_program(WORKER.format(is_workspace_job=False)), '(1, True) None')
+
+    def test_a_call_fails_without_the_settings_of_a_library_unless_it_has_an_initializer(self):
+        worker = WORKER.format(is_workspace_job=True)
+        unloadable = 'class Cycler: pass\nrcParamsDefault, rcParams = {}, {"cycle": Cycler()}'
+        for library in ('another_interface = True', unloadable):
+            self.install('matplotlib', library)
+            self.run_program('import matplotlib; send(lambda: 1)')
+            self.install('matplotlib', '')
+            self.assertRegex(
+                self.run_program(worker), '^None calls cannot get your settings of matplotlib.*initializer'
+            )
+            self.assertEqual(self.run_program(f'job.namespace.has_initializer = True{worker}'), '1 None')
+
+    def test_a_call_keeps_no_earlier_value_of_a_global_variable_that_cannot_travel(self):
+        for name in ('rows', 'input'):
+            self.run_program(
+                f'import os\n{name} = iter([1, 2])\nread = lambda: next({name})\nsend(read); os.rename("item", "first")\n'
+                f'{name} = (row for row in [7])\nsend(read)'
+            )
+            worker = 'job.run_call(open("first").read())' + WORKER.format(is_workspace_job=True)
+            printed = self.run_program(f'exec({worker!r}, {{**globals()}})')
+            self.assertRegex(printed, f'^None .*{name}.*cannot pickle.*initializer')
 
 
 class RecordsTest(unittest.TestCase):

@@ -12,7 +12,7 @@ from types import CodeType, FunctionType, ModuleType
 from typing import Any, NamedTuple, Optional
 from zlib import crc32
 
-from das_node.errors import DasError, warn
+from das_node.errors import DasError
 
 from .namespace import MAIN, Key, get_main_globals, read, read_variable
 from .reducers import has_name
@@ -69,6 +69,7 @@ class Snapshot:
         self._open: list[Key] = []
         # Variables that contain each other share one pickle. This gives the variable that has it.
         self._leaders: dict[Key, Key] = {}
+        self._unsendable: set[Key] = set()
         self._names: dict[int, str] | None = None
         # The objects that each variable of the script contains, by their ID.
         self._parts: dict[Key, dict[int, object]] = {}
@@ -163,8 +164,8 @@ class Snapshot:
     def _encode_unsent(self, key: Key, error: Exception) -> Encoded:
         """The calls may never use the variable, or the initializer may set it. The import of a module creates its own."""
         if key[0] == MAIN:
-            warn(f'calls do not get the global variable {key[1]}: {error}. Create its value in an initializer')
-            return Encoded('')
+            self._unsendable.add(key)
+            return self._encode({key[1]: Unsent(key, str(error))}, self, key)
         # A function that the calls use can create the value in each worker, as it has done here.
         if all((key[0], name) in self._entries for name in find_assigners(key)):
             return Encoded('')
@@ -208,7 +209,8 @@ class Snapshot:
     def get_checksum(self, key: Key) -> int | None:
         """Returns the checksum of the text of a variable, or None if the script cannot send it."""
         text = self._get_entry(to_variable(key)).text
-        return crc32(text.encode()) if text or key[0] != MAIN else None
+        is_missing = key[0] == MAIN and (not text or to_variable(key) in self._unsendable)
+        return None if is_missing else crc32(text.encode())
 
 
 class Cycle(BaseException):

@@ -14,12 +14,15 @@ from pickle import PickleBuffer
 from types import SimpleNamespace
 from typing import Any
 
-from das_node.errors import warn
-
 from .bundle import BUNDLE_FOLDER, ORIGINS
 from .wire import PROTOCOL
 
 IS_WORKSPACE_JOB = os.path.exists(os.path.join(BUNDLE_FOLDER, ORIGINS))
+# Their constants belong to the operating system, and the caller of a sandbox can have another one.
+SYSTEM_MODULES = frozenset(
+    'ctypes errno fcntl locale mmap ntpath os platform posixpath resource select shutil signal site socket ssl stat '
+    'subprocess sysconfig tempfile termios time'.split()
+)
 LOCKS = {type(create()): create for create in (threading.Lock, threading.RLock)}
 
 
@@ -40,11 +43,15 @@ def update(owner: Any, key: tuple[str, str], new: Any, caller_file: str, *, has_
         and (old is new or (type(old) is type(new) and _are_equal(old, new, *folders)))
     ):
         return
-    if IS_WORKSPACE_JOB or is_bundled or callable(new):
+    if IS_WORKSPACE_JOB or is_bundled or callable(new) or not _describes_machine(key[0], old):
         _replace(owner, name, old, new)
-    else:
-        # The value can describe the machine, as `os.sep` does.
-        warn(f"calls in a sandbox use the node's value of {'.'.join(key)}. To use yours, set it in an initializer")
+
+
+def _describes_machine(module: str, value: object) -> bool:
+    """Returns whether the constant of a package is a fact of this system, or a path in the package's installation."""
+    package = module.partition('.')[0]
+    folder = os.path.dirname(getattr(sys.modules.get(package), '__file__', None) or '')
+    return package in SYSTEM_MODULES or bool(folder and isinstance(value, str) and value.startswith(folder))
 
 
 def _are_equal(old: object, new: object, old_folder: str, new_folder: str) -> bool:

@@ -6,6 +6,7 @@ initializer and of earlier calls remain, as in a local pool.
 
 from __future__ import annotations
 
+import builtins
 import io
 import mmap
 import pickle
@@ -34,6 +35,8 @@ changes = 0
 received_generators = 0
 # An initializer is the way to set a variable that cannot travel.
 has_initializer = False
+# The variables of the script that cannot travel, each with the reason.
+unsent: dict[str, str] = {}
 _pending: dict[Key, str] = {}
 _lock = threading.RLock()
 
@@ -138,10 +141,24 @@ def _define(key: Key) -> None:
         _define_in_module(key, text)
     # A variable that the caller has never sent can only come from the initializer or from a call.
     elif key in _texts or name.startswith('__') or name not in get_main_globals():
-        get_main_globals().update(_decode(text))
+        _define_in_main(name, _decode(text))
     if key in _texts:
         kept.clear()
     _texts.update(dict.fromkeys(group, text))
+
+
+def _define_in_main(name: str, values: dict[str, Any]) -> None:
+    """A variable that cannot travel is undefined, so that no call uses its earlier value, or a built-in of that name."""
+    variables, value = get_main_globals(), values[name]
+    if type(value) is not Unsent:
+        unsent.pop(name, None)
+        variables.update(values)
+        return
+    if not has_initializer and name not in unsent:
+        variables.pop(name, None)
+    if hasattr(builtins, name):
+        variables.setdefault(name, value)
+    unsent[name] = value.cause[1]
 
 
 def _define_in_module(key: Key, text: str) -> None:

@@ -25,7 +25,6 @@ class Preparation(NamedTuple):
     """The state of the caller that a module can read during its import. Calls share a session only if theirs are equal."""
 
     argv: list[str]
-    optimization: int
     # A sandbox lacks the script. With these three, its child processes would try to import it.
     start_method: str | None = None
     main_file: str | None = None
@@ -34,13 +33,14 @@ class Preparation(NamedTuple):
 
 def read_preparation(is_workspace_job: bool) -> Preparation:
     """Runs in the caller."""
-    common = list(sys.argv), sys.flags.optimize
     if not is_workspace_job:
-        return Preparation(*common)
+        if sys.flags.optimize:
+            raise ValueError('a sandbox lacks the option -O; omit it and PYTHONOPTIMIZE, or use sandbox=False')
+        return Preparation(list(sys.argv))
     main = get_main_globals()
     method = multiprocessing.get_start_method(allow_none=True)
     chosen = method if method in OTHER_START_METHODS else None
-    return Preparation(*common, chosen, main.get('__file__'), getattr(main.get('__spec__'), 'name', None))
+    return Preparation(list(sys.argv), chosen, main.get('__file__'), getattr(main.get('__spec__'), 'name', None))
 
 
 def hide_token(preparation: Preparation, token: str | None) -> Preparation:
@@ -59,8 +59,6 @@ def apply_preparation(preparation: Preparation, node: str) -> None:
     internals.set_parent_process()
     multiprocessing.set_start_method(preparation.start_method, force=True)
     _prepare_main(preparation)
-    if preparation.optimization != sys.flags.optimize:
-        warn('calls import modules without your option -O, so their assertions run. Omit -O, or use sandbox=False')
 
 
 def _prepare_main(preparation: Preparation) -> None:

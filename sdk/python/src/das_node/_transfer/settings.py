@@ -11,9 +11,9 @@ from functools import cache
 from importlib import import_module
 from typing import Any, NamedTuple
 
-from das_node.errors import warn
+from das_node.errors import DasError
 
-from . import internals, logs
+from . import internals, logs, namespace
 
 Values = Mapping[str, Any]
 # The values that differ from their defaults, by the name of their module.
@@ -30,6 +30,9 @@ NUMPY_PRINTING |= {'floatmode': 'maxprec', 'nanstr': 'nan', 'infstr': 'inf', 'le
 NUMPY = {**NUMPY_ERRORS, **NUMPY_PRINTING}
 # These choose the windows of the caller's screen or notebook.
 MATPLOTLIB_OMITTED = ('backend', 'backend_fallback', 'interactive')
+# In place of the settings of a library, this key has the reason why the caller cannot read them.
+UNREADABLE = ' unreadable'
+INITIALIZER_HINT = 'use Executor(initializer=…) with a function that sets those that you need'
 
 
 class Changed(dict[str, Any]):
@@ -158,7 +161,7 @@ _applying = threading.Lock()
 
 
 def read_settings() -> Settings:
-    """Returns the settings of this thread. Warns if a version of a library has another interface."""
+    """Returns the settings of this thread. A version of a library can have another interface, which fails the calls."""
     settings = {}
     for name, library in LIBRARIES.items():
         module = sys.modules.get(name)
@@ -169,7 +172,7 @@ def read_settings() -> Settings:
             if changed := {key: copy(value) for key, value in values.items() if value != defaults.get(key)}:
                 settings[name] = Changed(changed)
         except Exception as error:
-            _warn_of_library(name, error)
+            settings[name] = Changed({UNREADABLE: repr(error)})
     return settings
 
 
@@ -196,13 +199,12 @@ def _write_changes(name: str, old: Values, pickled: bytes | None) -> Values:
     try:
         new: Values = pickle.loads(pickled) if pickled else {}
     except Exception as error:
-        _warn_of_library(name, error)
-        return old
+        new = {UNREADABLE: repr(error)}
+    if UNREADABLE in new:
+        if namespace.has_initializer:
+            return old
+        raise DasError(f'calls cannot get your settings of {name}: {new[UNREADABLE]}', hint=INITIALIZER_HINT)
     restored = {key: library.read_defaults(module).get(key) for key in old if key not in new}
     changed = {key: value for key, value in new.items() if key not in old or value != old[key]}
     library.write(module, {**restored, **changed})
     return new
-
-
-def _warn_of_library(name: str, error: Exception) -> None:
-    warn(f'calls do not get the settings of {name}: {error!r}. Set them in an initializer')

@@ -1,4 +1,4 @@
-"""Stands for the variable of a module that the program has replaced by a value that cannot travel."""
+"""Stands for the variable of a module or of the script whose value cannot travel."""
 
 from __future__ import annotations
 
@@ -26,7 +26,9 @@ class Unsent:
 
     def _refuse(self, *_: object, **__: object) -> NoReturn:
         key, reason = self.cause
-        message = f'your program sets {".".join(key)}, but calls cannot get that value: {reason}'
+        message = (
+            f'your program sets {".".join(key).removeprefix("__main__.")}, but calls cannot get that value: {reason}'
+        )
         raise DasError(message, hint='set it in an initializer')
 
 

@@ -9,7 +9,6 @@ import reprlib
 import sys
 import threading
 import traceback
-import warnings
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import AbstractContextManager, nullcontext, suppress
 from functools import cache, partial
@@ -30,7 +29,10 @@ from das_node._transfer.settings import apply_settings
 from das_node._transfer.shared_arrays import NotShared, load_shared
 from das_node._transfer.shared_memory import open_file
 from das_node._transfer.streams import find_streams, parse_stream
-from das_node.errors import DasWarning, WorkerCrashed
+from das_node.errors import DasError, WorkerCrashed
+
+from .hints import add_name_hint, explain
+from .work_folder import enter_read_only_folder
 
 RESULT_INLINE_MAX = 1024 * 1024
 # A chunk should take the first time, and ends after the second (s), or when its outcomes have this length.
@@ -39,16 +41,13 @@ CHUNK_TIME_MAX = 0.05
 CHUNK_CHARS = 256 * 1024
 PLAIN_TYPES = frozenset({type(None), bool, int, float})
 NO_GUARD = nullcontext()
-SHARED_GLOBALS = 'with items_per_slot, a call may have seen the global variables of a later one. Pass them as arguments'
+SHARED_GLOBALS = 'with items_per_slot, this call has run, but may have seen the global variables of a later one'
 
 # With `items_per_slot`, calls run in threads. All of them must wait for the one run of the initializer.
 _preparing = threading.Lock()
 CALL_CHARS_MAX = 300
 # joblib's own backend makes larger arrays read-only too.
 READ_ONLY_BYTES = 1_000_000
-READ_ONLY_HINT = (
-    'The array is a copy, so a write would not reach your program. Return the values, or write to array.copy().\n'
-)
 # The values of `env=`. A call can change its variables later, but the client has only these.
 _secrets: dict[str, str] = {}
 _streams = find_streams()
@@ -130,7 +129,7 @@ def _run(
         if _streams and _streams.is_shared:
             _streams.check(is_call=True)
         if changes != namespace.changes:
-            warnings.warn(SHARED_GLOBALS, DasWarning, stacklevel=1)
+            raise DasError(SHARED_GLOBALS, hint='pass the values that change as arguments')
         if type(result) in PLAIN_TYPES and result.__sizeof__() < 64 and not pending:
             return result
         outcome = _share_result(result) if _has_inbox() else encode_result(result)
@@ -192,6 +191,7 @@ def prepare_process() -> Exception | None:
     create_main()
     take_key()
     if worker.is_worker():
+        enter_read_only_folder()
         _secrets.update(select_secrets(os.environ))
         start_reporting()
         watch.begin(worker.params.get('pool'))
@@ -285,6 +285,7 @@ def _share_result(value: object) -> str:
 
 def describe(error: BaseException, function: object, args: Any, kwargs: Any) -> tuple[str | None, str, str, str]:
     """Returns an exception as a value, if it survives pickling, and as text. A call that was not loaded has no `args`."""
+    add_name_hint(error)
     frames = error.__traceback__ and error.__traceback__.tb_next
     call = 'The call' if args is None else format_call(function, args, kwargs)
     trace = f'{call} failed on {worker.node}.\n' + ''.join(traceback.format_exception(type(error), error, frames))
@@ -292,9 +293,7 @@ def describe(error: BaseException, function: object, args: Any, kwargs: Any) -> 
         message = str(error)
     except Exception:
         message = '<str() failed>'
-    if isinstance(error, ValueError) and 'read-only' in message:
-        trace += READ_ONLY_HINT
-    return encode_error(error, message), type(error).__qualname__, message, trace
+    return encode_error(error, message), type(error).__qualname__, message, trace + explain(error, message)
 
 
 def encode_error(error: BaseException, message: str) -> str | None:
