@@ -6,6 +6,9 @@ import type { JobSource } from './job-source.js';
 import { checkKey } from './submission.js';
 import type { CallOptions, JobProgress, JobStatus, RetryOptions, Settled, WaitOptions } from './types.js';
 
+/** Interval at which a reader that waits for output asks whether its job is paused (ms). */
+const pauseCheckMs = 5_000;
+
 /** The members of `Connection` that a handle uses. That class returns handles, so this file cannot import it. */
 interface JobOwner {
   readonly clock: Clock;
@@ -99,16 +102,23 @@ export class Job<Result = unknown> {
 
   /**
    * Yields the outcome of each item as soon as it exists, also of failed items.
-   * @throws JobError after the last outcome, if the job fails or is cancelled; ProblemError, NoClusterError.
+   * @throws JobError after the last outcome, if the job fails, is cancelled, or is paused after a reboot; ProblemError, NoClusterError.
    */
   settled({ signal }: CallOptions = {}): AsyncGenerator<Settled<Result>, void> {
-    const outcomes = this.#owner.stream(signal, (stop) => this.#source.readSettled(stop));
+    const outcomes = this.#owner.stream(signal, (stop) =>
+      this.#readUnlessOrphaned(stop, (one) => this.#source.readSettled(one)),
+    );
     return outcomes as AsyncGenerator<Settled<Result>, void>;
   }
 
-  /** Yields what the items of a command write to one stream, in input order, until the job ends. Includes failed items. */
+  /**
+   * Yields what the items of a command write to one stream, in input order, until the job ends. Includes failed items.
+   * @throws JobError if the job is paused after a reboot; ProblemError, NoClusterError.
+   */
   output(stream: 'stdout' | 'stderr' = 'stdout', { signal }: CallOptions = {}): AsyncGenerator<Uint8Array, void> {
-    return this.#owner.stream(signal, (stop) => this.#source.readOutput(stream, stop));
+    return this.#owner.stream(signal, (stop) =>
+      this.#readUnlessOrphaned(stop, (one) => this.#source.readOutput(stream, one)),
+    );
   }
 
   #report(event: ProgressEvent, { onProgress }: WaitOptions, stop: AbortController): void {
@@ -124,14 +134,57 @@ export class Job<Result = unknown> {
   /** An event can be about a pause that has long ended. */
   async #checkPause(stop: AbortController): Promise<void> {
     const view = await this.#source.read(stop.signal);
-    const hint = `continue it with job.resume(), or with: das job resume ${this.id}`;
-    // Nobody has decided this pause, so nobody may know that it needs an end.
-    if (view.waiting?.annotations?.some(({ code }) => code === 'orphaned'))
-      stop.abort(
-        createJobError(this.#source, 'paused', { code: 'CLIENT_ABSENT', message: 'its client has ended', hint }),
-      );
-    else if (isPaused(view))
+    this.#stopIfOrphaned(view, stop);
+    if (!stop.signal.aborted && isPaused(view))
       this.#owner.warn(`job ${this.id} is paused. Continue it with job.resume(), or with: das job resume ${this.id}`);
+  }
+
+  /** Nobody has decided the pause after a reboot, so nobody may know that it needs an end. */
+  #stopIfOrphaned({ waiting }: JobView, stop: AbortController): void {
+    if (waiting?.annotations?.some(({ code }) => code === 'orphaned') !== true) return;
+    const hint = `continue it with job.resume(), or with: das job resume ${this.id}`;
+    stop.abort(
+      createJobError(this.#source, 'paused', { code: 'CLIENT_ABSENT', message: 'its client has ended', hint }),
+    );
+  }
+
+  /** Asks for the state only while no value arrives. So the caller gets all that exists, and an abandoned loop keeps no timer. */
+  async *#readUnlessOrphaned<T>(
+    signal: AbortSignal,
+    read: (signal: AbortSignal) => AsyncIterable<T>,
+  ): AsyncGenerator<T, void> {
+    const stop = new AbortController();
+    const { clock } = this.#owner;
+    let waitsSince: number | undefined;
+    let cancel: (() => void) | undefined;
+    const check = (): void => {
+      const since = waitsSince;
+      cancel = since === undefined ? undefined : clock.callAfter(pauseCheckMs, check);
+      if (since === undefined || clock.monotonic() - since < pauseCheckMs / 2) return;
+      // A failed request needs no report, because the reader itself notices an outage.
+      this.#source.read(stop.signal).then(
+        (view) => waitsSince === since && this.#stopIfOrphaned(view, stop),
+        () => undefined,
+      );
+    };
+    const beginWait = (): void => {
+      waitsSince = clock.monotonic();
+      cancel ??= clock.callAfter(pauseCheckMs, check);
+    };
+    try {
+      beginWait();
+      for await (const value of read(AbortSignal.any([signal, stop.signal]))) {
+        waitsSince = undefined;
+        yield value;
+        beginWait();
+      }
+    } catch (thrown) {
+      stop.signal.throwIfAborted();
+      throw thrown;
+    } finally {
+      cancel?.();
+      stop.abort();
+    }
   }
 
   async *#readResults(options: WaitOptions & { readonly signal: AbortSignal }): AsyncGenerator<unknown, void> {

@@ -2,7 +2,7 @@ import { Controller, Injectable, Module, Param, Sse } from '@nestjs/common';
 import { Test } from '@nestjs/testing';
 import { from, map } from 'rxjs';
 import request from 'supertest';
-import { type EndedJobView, Fail } from '../index.js';
+import { type EndedJobView, Fail, isRepeat } from '../index.js';
 import { DasModule, InjectJobs, type Jobs, OnJobEnded } from '../nest.js';
 
 @Injectable()
@@ -10,6 +10,11 @@ class Rows {
   save(row: { id: number }): Date {
     if (row.id < 0) throw new Fail('negative');
     return new Date(row.id);
+  }
+
+  charge(fails: 'never' | 'at first'): boolean {
+    if (fails === 'at first' && !isRepeat()) throw new Error('declined');
+    return isRepeat();
   }
 
   merge(one: number, other: number): number {
@@ -38,8 +43,8 @@ class ImportsController {
   }
 }
 
-async function start(sandbox = true) {
-  const pool = DasModule.registerPool({ file: __filename, module: RowsModule, providers: [Rows], sandbox });
+async function start(sandbox = true, network = false) {
+  const pool = DasModule.registerPool({ file: __filename, module: RowsModule, providers: [Rows], sandbox, network });
   const imports = [DasModule.forRoot({ local: true }), pool];
   const module = await Test.createTestingModule({ imports, controllers: [ImportsController] }).compile();
   const app = await module.createNestApplication({ logger: false }).init();
@@ -67,6 +72,21 @@ describe('the jobs of a provider without a cluster', () => {
     expect(text).toContain('data: {"state":"succeeded","done":1,"failed":0,"total":1}');
     await request(app.getHttpServer()).get('/j-aaaaaaaaaa').expect(404);
     await app.close();
+  });
+
+  it('tell an item that it is a repeat, and count it if it can have effects', async () => {
+    const { app, controller } = await start(true, true);
+    const job = await controller.jobs.submit('charge', ['at first', 'never']);
+    expect((await job.wait()).repeated).toEqual({ items: 1, byCause: { retry: 1 }, isUpperBound: false });
+    const failed = await controller.jobs.submit('charge', ['at first', 'never'], { retries: 0 });
+    await expect(failed.wait()).rejects.toThrow('declined');
+    const answers: boolean[] = [];
+    for await (const answer of (await failed.retry()).results()) answers.push(answer);
+    expect(answers).toEqual([true, false]);
+    await app.close();
+    const confined = await start();
+    expect((await (await confined.controller.jobs.submit('charge', ['at first'])).wait()).repeated).toBeUndefined();
+    await confined.app.close();
   });
 
   it('have the types of the method', async () => {

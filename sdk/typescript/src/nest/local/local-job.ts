@@ -4,6 +4,7 @@ import { type Clock, toIsoString } from '@das/kernel';
 import { createJobError, toSettled } from '../../cluster-job.js';
 import { isFinal } from '../../fail.js';
 import type { CodeFacts } from '../../hints.js';
+import { runAsRepeat } from '../../is-repeat.js';
 import type { JobSource } from '../../job-source.js';
 import type { PoolSubmitOptions, Settled } from '../../types.js';
 import { createProblem, describeFailure, localFields } from './local-replies.js';
@@ -13,6 +14,8 @@ export interface LocalPlan {
   /** The name of the call, such as `Rows.save`. */
   readonly call: string;
   readonly facts: CodeFacts;
+  /** As in a cluster, only the repeats of items with effects are counted. */
+  readonly hasEffects: boolean;
   /** One function for each item. It resolves with a function that returns a new copy of the result. */
   readonly items: readonly (() => Promise<() => unknown>)[];
   readonly options: Pick<PoolSubmitOptions, 'name' | 'metadata' | 'retries' | 'tolerate'>;
@@ -33,6 +36,7 @@ export class LocalJob implements JobSource {
   readonly #outcomes: Outcome[] = [];
   readonly #waiting = new Set<Condition>();
   readonly #createdAt: string;
+  #repeated = 0;
   #end: Pick<JobView, 'state' | 'finishedAt' | 'failure'> | undefined;
 
   constructor(
@@ -119,8 +123,9 @@ export class LocalJob implements JobSource {
 
   async #tryItem(runItem: LocalPlan['items'][number], item: number): Promise<Outcome> {
     for (let failures = 0; ; failures++) {
+      if (failures === 1 && this.plan.hasEffects) this.#repeated++;
       try {
-        return { read: await runItem() };
+        return { read: await (failures > 0 || this.plan.retry ? runAsRepeat(runItem) : runItem()) };
       } catch (thrown) {
         const isLast = failures >= (this.plan.options.retries ?? jobDefaults.retries) || isFinal(thrown);
         if (isLast || this.#end !== undefined) return { error: describeFailure(thrown, item) };
@@ -164,6 +169,7 @@ export class LocalJob implements JobSource {
   #toView(): JobView {
     const { call, items, options, retry } = this.plan;
     const failed = this.#listFailures().length;
+    const repeats = this.#repeated;
     return {
       ...localFields,
       id: this.id as JobView['id'],
@@ -172,6 +178,7 @@ export class LocalJob implements JobSource {
       ...(options.metadata && { metadata: JSON.parse(JSON.stringify(options.metadata)) as JobView['metadata'] }),
       ...(retry && { retryOf: retry.of as JobView['id'] }),
       items: { total: items.length, final: true, committed: this.#outcomes.length - failed, failed },
+      ...(repeats > 0 && { repeated: { items: repeats, byCause: { retry: repeats }, isUpperBound: false } }),
       createdAt: this.#createdAt,
       ...this.#end,
     };

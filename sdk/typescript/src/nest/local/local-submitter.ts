@@ -30,6 +30,7 @@ export class LocalSubmitter implements Submitter {
       const plan = {
         call,
         facts: { isSandboxed: true },
+        hasEffects: this.pool.network === true || (this.pool.write ?? []).length > 0,
         options,
         items: copies.map((copy) => () => this.#runItem(call, copy, context)),
       };
