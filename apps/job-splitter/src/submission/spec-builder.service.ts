@@ -158,8 +158,8 @@ export class SpecBuilderService {
 }
 
 /** A program or a script of the user can run anything. */
-function selectsLocale({ command, code, surroundings }: CheckedSubmission): boolean {
-  if (command === undefined || surroundings === undefined) return false;
+function selectsLocale({ command, code, surroundings, workspace }: CheckedSubmission): boolean {
+  if (command === undefined || (surroundings ?? workspace) === undefined) return false;
   const isOwn = command.run === 'file' || code.bundle !== undefined;
   return isOwn || maySelectLocale([code.text ?? '', ...(command.words ?? [])].join('\n'));
 }

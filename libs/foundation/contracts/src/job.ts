@@ -157,7 +157,7 @@ export const jobSpecSchema = z.object({
   filename: z.string().max(200).describe('file name for tracebacks'),
   code: digestSchema,
   command: commandSchema.optional().describe('how the command runs; only for the language `command`'),
-  selectsLocale: z.boolean().optional().describe('the command can depend on the locale of its `surroundings`'),
+  selectsLocale: z.boolean().optional().describe('the command can depend on the locale of its caller'),
   commandText: z.string().optional().describe('text of a command whose `code` is the bundle of its included files'),
   fields: z.array(z.string()).optional().describe('fields of the items that the command uses as placeholders'),
   bundle: bundleSchema.optional(),

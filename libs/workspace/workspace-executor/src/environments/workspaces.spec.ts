@@ -138,6 +138,15 @@ it('replaces a missing locale on another host, but not on the machine of the sub
   expect(await readLocale(await createNode(job))).toBe('xx_XX.UTF-8');
 });
 
+it('refuses a command that depends on a missing locale, unless it has asked for the programs of the host', async () => {
+  const place = { boot: 'other', host: 'other', isNetworkFolder: true };
+  const { workspaces } = await createNode({ variables: { LANG: 'xx_XX.UTF-8' } }, place);
+  const sorting = { ...spec, selectsLocale: true };
+  await expect(workspaces.open(sorting, assignment)).rejects.toThrow('lacks your locale');
+  await workspaces.open({ ...sorting, workspace: { ...spec.workspace, hostPrograms: {} } } as typeof spec, assignment);
+  await (await createNode({ variables: { LANG: 'C.UTF-8' } }, place)).workspaces.open(sorting, assignment);
+});
+
 it.each<[string, Partial<WorkspaceManifest>, object, object]>([
   ['does not share your account', {}, { workspace: { id: 'x' } }, {}],
   ['differs from your submission in its code', {}, { code: 'e' }, {}],

@@ -71,11 +71,16 @@ export class Workspaces implements Environments {
     return { ...own, binding: { ...own.binding, sparesChildren: spec.command !== undefined }, recover };
   }
 
-  /** Another host has its own system programs and locales. @throws NodeIncompatibleError if it lacks the character set of the job. */
-  async #fitToSystem({ job }: JobSpec, settings: OwnSettings): Promise<OwnSettings> {
+  /** Another host has its own system programs and locales. @throws NodeIncompatibleError if it lacks a locale that the job needs. */
+  async #fitToSystem({ job, selectsLocale, workspace }: JobSpec, settings: OwnSettings): Promise<OwnSettings> {
     const { node, note } = this.host;
     checkTimeZone(settings);
     const { replaced, substitute } = await this.#locales.fit(job, settings.variables);
+    if (substitute !== undefined && selectsLocale === true && workspace?.hostPrograms === undefined)
+      throw createRefusal(
+        'it lacks your locale, so the command could sort or format its output differently',
+        `To use this node, install that locale there, or run the job with LC_ALL=${substitute}`,
+      );
     await note(job, `shares-${node}`, `${node} shares your files, but uses its own system programs and /tmp`, 'shares');
     if (substitute !== undefined) await note(job, `locale-${node}`, formatLocaleNote(node, substitute), 'locale');
     return { ...settings, variables: { ...settings.variables, ...replaced } };
