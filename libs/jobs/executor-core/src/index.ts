@@ -80,3 +80,4 @@ export {
   toCrashOutcome,
   toStoppedOutcome,
 } from './core/interruption.js';
+export { toRefusedOutcome } from './core/refused-outcome.js';

@@ -1,9 +1,8 @@
 import { type Failure, Fault, getOpenInput, isCommandExit, limits, mayRunAgain } from '@das/contracts';
 import { type AttemptView, ItemsFailedError } from '@das/environments';
-import { type PartOutcome, startedItemsMax, toSharedCrashOutcome } from '@das/executor-core';
+import { type PartOutcome, startedItemsMax, toRefusedOutcome, toSharedCrashOutcome } from '@das/executor-core';
 import { WorkerFilesLostError } from '@das/mount';
 import { NodeIncompatibleError } from '@das/workers';
-import { toRefusedOutcome } from '../core/refused-outcome.js';
 import { PartFallbackError } from '../remote/attempt-file-session.js';
 import { suggestOwnMachine } from '../remote/own-machine-hint.js';
 import type { RemotePart } from '../remote/remote-part.js';

@@ -1,10 +1,9 @@
 import { type ItemFailure, type Range, mayRunAgain } from '@das/contracts';
-import type { Commit, PartOutcome } from '@das/executor-core';
+import { type Commit, type PartOutcome, toRefusedOutcome } from '@das/executor-core';
 import { encodeResults } from '@das/local-workspaces';
 import { type FolderStates, listKeptChanges } from '@das/transfer-folders';
 import { suggestReturn } from '@das/path-rules';
 import { ItemsFailedError } from '@das/environments';
-import { toRefusedOutcome } from '../../core/refused-outcome.js';
 import { noPrefetchPaths } from '../prefetch/prefetched-replies.js';
 import type { RemotePartContext } from '../remote-part.js';
 import { returnChanges } from '../return-changes.js';

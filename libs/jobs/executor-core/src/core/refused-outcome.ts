@@ -1,5 +1,5 @@
 import { type Failure, type ItemFailure, type Range, limits } from '@das/contracts';
-import { type PartOutcome, toPartOutcome } from '@das/executor-core';
+import { type PartOutcome, toPartOutcome } from './outcome.js';
 
 /** How far a remote part has come before its changes were discarded. All numbers are those of items. */
 export interface RefusedRun {
