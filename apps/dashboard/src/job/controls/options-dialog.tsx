@@ -15,7 +15,7 @@ import { Button } from '../../ui/panel.js';
 import ui from '../../ui/ui.module.css';
 import styles from './controls.module.css';
 
-const labels: Readonly<Record<keyof JobChanges, string>> = {
+const labels: Readonly<Record<Exclude<keyof JobChanges, 'isOrphaned'>, string>> = {
   priority: 'Priority',
   concurrency: 'Concurrency',
   rate: 'Rate',
