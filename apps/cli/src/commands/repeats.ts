@@ -4,7 +4,7 @@ import { readWholeLines } from '../client/read-whole-lines.js';
 import type { Context } from '../context.js';
 import { toTerminalText } from '../core/format.js';
 
-/** `das repeats ID`: prints the items of a job that may have run more than once. */
+/** `das job repeats ID`: prints the items of a job that may have run more than once. */
 export async function printRepeats(context: Context, given: string): Promise<void> {
   const client = await context.createClient();
   const { id, state, repeated } = await client.call(api.getJob, { job: given });

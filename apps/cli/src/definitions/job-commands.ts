@@ -58,10 +58,6 @@ export function addJobCommands(program: Command, bound: Bind): void {
     .description('show why items of a job failed; --json prints every failed item with its input')
     .action(bound(async () => (await import('../commands/failures.js')).printFailures));
   program
-    .command('repeats <id>')
-    .description('list the items of a job that may have run more than once')
-    .action(bound(async () => (await import('../commands/repeats.js')).printRepeats));
-  program
     .command('cancel <id>')
     .description('cancel a job')
     .action(bound(async () => (await import('../commands/jobs.js')).cancel));
@@ -93,6 +89,10 @@ function addJobGroup(program: Command, bound: Bind): void {
     .description('print the events of a job')
     .option('-f, --follow', 'continue until the job ends')
     .action(bound(async () => (await load()).printEvents));
+  job
+    .command('repeats <id>')
+    .description('list the items of a job that may have run more than once')
+    .action(bound(async () => (await import('../commands/repeats.js')).printRepeats));
   job
     .command('set <id> <name=value...>')
     .description('change options of a running job')

@@ -52,7 +52,7 @@ export function formatOutcome(job: JobView, isHere = false, remark = '', skipped
 }
 
 const formatRepeated = (id: string, repeated: Repeated): string =>
-  `${describeRepeated(repeated)}; see das repeats ${id}`;
+  `${describeRepeated(repeated)}; see das job repeats ${id}`;
 
 /** Returns the most likely next steps after a failed job, at most two. */
 export function formatNextSteps(job: JobView, outputDir = 'DIR'): string[] {

@@ -86,9 +86,9 @@ describe('`das run`', () => {
     const ended = await start(effects.url, '--set', 'retries=1');
     const id = readJobId(ended);
     const sentence = '1 item ran more than once (after a failure)';
-    expect(ended.stderr.trimEnd().split('\n').at(-1)).toContain(`${sentence}; see das repeats ${id}`);
+    expect(ended.stderr.trimEnd().split('\n').at(-1)).toContain(`${sentence}; see das job repeats ${id}`);
     expect((await runDas(running, folder, 'job', id)).stdout).toContain(`repeated    ${sentence}`);
-    expect((await runDas(running, folder, 'repeats', id)).stdout).toBe(`${sentence}\n  item 2 (retry): "6"\n`);
+    expect((await runDas(running, folder, 'job', 'repeats', id)).stdout).toBe(`${sentence}\n  item 2 (retry): "6"\n`);
     expect(await listReported(running.node(2), id)).toEqual([1]);
     expect(effects.runs.get(6)).toEqual([false, true]);
   });

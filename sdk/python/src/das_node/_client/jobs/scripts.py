@@ -54,7 +54,7 @@ class Job:
     @property
     def repeated(self) -> dict[str, int]:
         """The number of items with effects that may have run more than once, by cause: `retry`, `lost` or
-        `speculation`. The last two are upper bounds. `das repeats` lists the items.
+        `speculation`. The last two are upper bounds. `das job repeats` lists the items.
         """
         view = self._read_view()
         return dict(view['repeated']['byCause']) if 'repeated' in view else {}
