@@ -17,10 +17,12 @@ from das_node import Cluster, worker
 import sim
 np.random.seed(int(sys.argv[2]))
 own, rng = random.Random(42), np.random.default_rng(42)
+seeds = np.random.SeedSequence(42)
 
 def create(state):
     def sample(item):
         values = [random.random(), np.random.random(), own.random(), rng.random(), state.rand(), sim.draw()]
+        values.append(np.random.default_rng(seeds.spawn(1)[0]).random())
         time.sleep(0.002)
         if item == 7 and sys.argv[1] == '3' and not worker.is_repeat() and worker.attempt == 1:
             import os; os._exit(1)
@@ -40,7 +42,7 @@ for column in zip(*rows):
 def test_a_study_is_valid_and_the_same_with_any_workers_and_after_a_crash(run_python, tmp_path):
     (tmp_path / 'sim.py').write_text('import numpy\nrng = numpy.random.default_rng(1)\ndef draw(): return rng.random()')
     one, three, other = (run_python(STUDY, 'main.py', *words) for words in (('1', '42'), ('3', '42'), ('4', '43')))
-    assert one[0] == str([125] * 6)
+    assert one[0] == str([125] * 7)
     assert three == one
     assert [at for at, line in enumerate(other) if line != one[at]] == [2]
 
@@ -76,6 +78,16 @@ def test_an_argument_has_its_own_numbers_only_in_the_first_call_that_gets_it(clu
 
     assert list(cluster.map(take, create())) == list(map(take, create()))
     assert len(set(cluster.map(take, [np.random.default_rng(0)] * 4))) == 4
+
+
+def test_a_call_gets_the_numbers_of_its_own_sequence_of_seeds(cluster):
+    children = np.random.SeedSequence(3).spawn(1500)
+
+    def take(index):
+        return np.random.default_rng(children[index].spawn(1)[0]).random()
+
+    assert list(cluster.map(take, range(4))) == list(map(take, range(4)))
+    assert len(set(cluster.map(lambda seeds: seeds.spawn(1)[0].pool[0], [children[9]] * 4))) == 4
 
 
 def test_threads_cannot_share_a_seeded_generator():

@@ -9,7 +9,7 @@ import sys
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Iterable
     from typing import Any
 
 # The modules whose functions share one generator, and the way from the module to that generator.
@@ -18,6 +18,7 @@ GLOBAL_GENERATORS: dict[str, Callable[[Any], Any]] = {
     'numpy.random': lambda module: module.mtrand._rand,
     'torch': lambda module: module.default_generator,
 }
+NUMPY_CLASSES = ('RandomState', 'BitGenerator', 'SeedSequence')
 # A seed from the operating system is larger, apart from one in millions.
 NUMPY_SEED_MAX = 1 << 96
 TORCH_SEED_MAX = 1 << 32
@@ -97,6 +98,24 @@ class LegacySource(Source):
         self.write({**bits.state, 'has_gauss': 0, 'gauss': 0.0})
 
 
+class SequenceSource(Source):
+    """A `numpy.random.SeedSequence`. Each item gets its own children from `spawn`, but the seed itself stays."""
+
+    def is_seeded(self) -> bool:
+        return is_chosen(self.generator.entropy)
+
+    def read(self) -> Any:
+        return self.generator.spawn_key, self.generator.n_children_spawned, self.generator.pool
+
+    def write(self, state: Any) -> None:
+        sequence, (key, children, pool) = self.generator, state
+        sequence.__init__(sequence.entropy, spawn_key=key, pool_size=len(pool), n_children_spawned=children)
+        sequence.pool[:] = pool
+
+    def reseed(self, key: bytes) -> None:
+        self.write(((*self.state[0], int.from_bytes(key[:16], 'little')), 0, self.state[2]))
+
+
 class TorchSource(Source):
     def is_seeded(self) -> bool:
         return self.generator.initial_seed() < TORCH_SEED_MAX
@@ -115,13 +134,18 @@ class TorchSource(Source):
 
 
 def has_chosen_seed(bits: Any) -> bool:
-    entropy = getattr(bits._seed_seq, 'entropy', None)
+    return is_chosen(getattr(bits._seed_seq, 'entropy', None))
+
+
+def is_chosen(entropy: object) -> bool:
     return not isinstance(entropy, int) or entropy < NUMPY_SEED_MAX
 
 
 def to_source(generator: Any, name: str = '') -> Source:
     if hasattr(generator, 'manual_seed'):
         return TorchSource(generator, name)
+    if hasattr(generator, 'spawn_key'):
+        return SequenceSource(generator, name)
     if hasattr(generator, 'getstate'):
         return Source(generator, name)
     if hasattr(generator, 'set_state'):
@@ -144,14 +168,28 @@ def has_generator_classes() -> bool:
 def find_generators() -> list[Any]:
     """Returns the generators of numpy and PyTorch among the objects that the garbage collector has not frozen."""
     numpy, torch = sys.modules.get('numpy.random'), sys.modules.get('torch')
-    kinds = tuple(getattr(numpy, name) for name in ('RandomState', 'BitGenerator') if hasattr(numpy, name))
+    kinds = tuple(getattr(numpy, name) for name in NUMPY_CLASSES if hasattr(numpy, name))
     objects = gc.get_objects()
     if hasattr(torch, 'Generator'):
         # The garbage collector does not list these objects themselves.
         kinds += (getattr(torch, 'Generator'),)  # noqa: B009
         objects += gc.get_referents(*objects)
     matching = {kind for kind in set(map(type, objects)) if issubclass(kind, kinds)}
-    return [one for one in objects if type(one) in matching] if matching else []
+    return drop_own_sequences([one for one in objects if type(one) in matching]) if matching else []
+
+
+def drop_own_sequences(found: list[Any]) -> list[Any]:
+    """A sequence of seeds that no variable names belongs to its generator or, if `spawn` has made it, to one item."""
+    inner = {id(getattr(one, '_seed_seq', None)) for one in found}
+    own = {id(one) for one in found if id(one) in inner or getattr(one, 'spawn_key', None)}
+    if own:
+        own.difference_update(map(id, list_variables(sys.modules)))
+    return [one for one in found if id(one) not in own]
+
+
+def list_variables(modules: Iterable[str]) -> list[Any]:
+    spaces = [getattr(sys.modules.get(name), '__dict__', {}) for name in list(modules)]
+    return [value for space in spaces for value in list(space.values())]
 
 
 def report_seeds(random: Any, report: Callable[[Any], None]) -> None:

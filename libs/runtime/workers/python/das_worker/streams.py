@@ -13,7 +13,7 @@ import threading
 from hashlib import blake2b
 
 from .encode import describe_value
-from .generators import Source, find_global, to_source
+from .generators import SequenceSource, Source, find_global, list_variables, to_source
 from .retrying import Fail
 from .seed_watch import SeedWatch
 
@@ -145,10 +145,10 @@ class Streams:
         return added
 
     def _check_count(self) -> None:
-        if len(self.sources) > SOURCES_MAX:
+        if is_too_many(self.sources):
             gc.collect()
             self.sources[:] = filter(is_used, self.sources)
-        if len(self.sources) > SOURCES_MAX:
+        if is_too_many(self.sources):
             raise Fail(TOO_MANY)
 
     def _reseed(self, sources: list[Source]) -> None:
@@ -186,6 +186,14 @@ def share(source: Source) -> None:
         source.base = b''
 
 
+def is_too_many(sources: list[Source]) -> bool:
+    """Each generator of the Python client can bring its sequence of seeds, so these count apart."""
+    if len(sources) <= SOURCES_MAX:
+        return False
+    sequences = sum(isinstance(one, SequenceSource) for one in sources)
+    return max(sequences, len(sources) - sequences) > SOURCES_MAX
+
+
 def is_used(source: Source) -> bool:
     return sys.getrefcount(source.generator) > 2
 
@@ -194,10 +202,8 @@ def select_globals(generators: list[Any], old_modules: set[str]) -> list[Any]:
     """Returns the generators in the variables of new modules. Others can belong to an item in another thread."""
     if not generators:
         return []
-    modules = [module for name, module in list(sys.modules.items()) if name not in old_modules]
-    values = [value for module in modules for value in list(getattr(module, '__dict__', {}).values())]
     named = {
         id(value.bit_generator if type(value).__name__ == 'Generator' and hasattr(value, 'bit_generator') else value)
-        for value in values
+        for value in list_variables(set(sys.modules) - old_modules)
     }
     return [one for one in generators if id(one) in named]

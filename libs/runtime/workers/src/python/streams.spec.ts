@@ -36,6 +36,8 @@ it.each([
   ['rng = np.random.default_rng(42)', 'rng.random()'],
   ['streams = {"a": [random.Random(1)]}', 'streams["a"][0].random()'],
   ['draw = (lambda state: lambda: state.rand())(np.random.RandomState(1))', 'draw()'],
+  ['seeds = np.random.SeedSequence(7)', 'np.random.default_rng(seeds.spawn(1)[0]).random()'],
+  ['data, model = np.random.SeedSequence(2**127).spawn(2)', 'np.random.default_rng(model.spawn(1)[0]).random()'],
   [writeModule, '__import__("sim").rng.random() + random.random()'],
 ])('gives each item its own numbers, the same in each worker: %s', async (top, expression) => {
   const text = `${top}\ndef map(item): return ${expression}`;
@@ -58,6 +60,14 @@ it('keeps the seed that an item sets, also across an import', async () => {
     'random.random() == random.Random(item).random() and own.random() == np.random.default_rng(item).random()';
   const { lines } = await run(`random.seed(9)\ndef map(item):\n    ${draw}\n    return ${equal}`, mapRange(0, 2));
   expect(lines).toEqual(['true', 'true']);
+});
+
+it('keeps the numbers of a sequence of seeds, and those of its children for each item', async () => {
+  const text = `create = lambda: np.random.SeedSequence(7)
+root, children = create(), create().spawn(2000)
+draw = lambda seed: np.random.default_rng(seed).random()
+def map(n): return draw(root) == draw(create()) and draw(children[n].spawn(1)[0]) == draw(create().spawn(2)[n].spawn(1)[0])`;
+  expect((await run(text, mapRange(0, 2))).lines).toEqual(['true', 'true']);
 });
 
 it('leaves code without a seed alone', async () => {

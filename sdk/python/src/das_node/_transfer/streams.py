@@ -18,7 +18,7 @@ from .namespace import find, get_main_globals, read
 
 GENERATORS = (
     ('random', 'Random'),
-    *(('numpy.random', name) for name in ('Generator', 'RandomState', 'BitGenerator')),
+    *(('numpy.random', name) for name in ('Generator', 'RandomState', 'BitGenerator', 'SeedSequence')),
     ('torch', 'Generator'),
 )
 GLOBAL_GENERATORS = (('random', '_inst'), ('numpy.random.mtrand', '_rand'), ('torch', 'default_generator'))
@@ -137,8 +137,11 @@ def reduce_global(generator: object) -> tuple[Any, ...] | None:
     return next(((find, key) for key in GLOBAL_GENERATORS if read(key) is generator), None)
 
 
-def reduce_shared(generator: Any, label: str) -> tuple[Any, ...]:
+def reduce_shared(generator: Any, label: str) -> tuple[Any, ...] | None:
     """Pickles a generator that many calls share. `label` separates the copies that one call gets of it."""
+    # A child of a sequence of seeds belongs to one call, unless a variable names it.
+    if getattr(generator, 'spawn_key', None) and id(generator) not in map(id, list(get_main_globals().values())):
+        return None
     return _attach(generator, 'adopt', _find(generator).origin, label)
 
 
