@@ -80,16 +80,19 @@ export function guardIfConfigService(type: unknown): void {
 /* oxlint-disable no-restricted-properties -- The guard needs the object itself. */
 function guardEnvironment(): void {
   if (guarded.has(process.env)) return;
-  function get(target: object, name: string | symbol): unknown {
+  function read(trap: typeof get, target: object, name: string | symbol): unknown {
     const value: unknown = Reflect.get(target, name);
     const worker = running.getStore();
     return worker && typeof name === 'string'
-      ? worker.readVariable(name, value, () => isReadByApplication(get))
+      ? worker.readVariable(name, value, () => isReadByApplication(trap))
       : value;
   }
+  const get = (target: object, name: string | symbol): unknown => read(get, target, name);
+  const has = (target: object, name: string | symbol): boolean => read(has, target, name) !== undefined;
   // With the proxy as the receiver, Node.js would refuse the assignment.
   process.env = new Proxy<NodeJS.ProcessEnv>(process.env, {
     get,
+    has,
     set: (target, name, value) => Reflect.set(target, name, value),
   });
   guarded.add(process.env);

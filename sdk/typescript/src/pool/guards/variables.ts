@@ -32,7 +32,11 @@ export function guardVariables(isWithheld: (name: string) => boolean, check: Che
     if (typeof name === 'string' && isWithheld(name) && isReadByApplication(get)) check(name);
     return Reflect.get(target, name, receiver);
   }
-  Object.setPrototypeOf(env, new Proxy(prototype, { get }));
+  function has(target: object, name: string | symbol): boolean {
+    if (typeof name === 'string' && isWithheld(name) && isReadByApplication(has)) check(name);
+    return Reflect.has(target, name);
+  }
+  Object.setPrototypeOf(env, new Proxy(prototype, { get, has }));
 }
 
 export interface ConfigPackage {
