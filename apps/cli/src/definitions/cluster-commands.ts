@@ -31,7 +31,10 @@ export function addStartCommands(program: Command, bound: Bind): void {
     .action(bound(async () => (await import('../commands/up/serve-ssh.js')).serveHostNode));
   program
     .command('down')
-    .description('stop the local cluster, or the node that has joined one')
+    .summary('stop the local cluster, or the node that has joined one')
+    .description(
+      'Stop the local cluster, or the node that has joined one. Items that do not finish within 2 s run again later; `das node drain` lets them finish first.',
+    )
     .action(bound(async () => (await import('../commands/down.js')).stopCluster));
 }
 
