@@ -58,7 +58,7 @@ held 110; cancel_with_node 110; wait $! || das retry last`);
     expect({ code, isComplete: stdout === count(140), stderr }).toMatchObject({ code: 0, isComplete: true });
     expect(listRepeated(terminal)).toEqual(gates);
     expect([...new Set(listNamed(stderr))].sort((one, other) => one - other)).toEqual(gates);
-    expect((await terminal.shell('das job last')).stdout).toMatch(/^repeated +item 110 was interrupted/m);
+    expect((await terminal.shell('das job last')).stdout).toMatch(/^repeated +item 50 was .*\n +item 110 was /m);
     expect((await terminal.shell('ls $(journals)')).stdout).toBe('origin\n');
   });
 
@@ -75,8 +75,8 @@ held 10; cancel_with_node 10; wait $!; tac ~/items > ~/reversed; ${run} --resume
 
   it('keeps the finished items of a worker that is killed behind a long one', async () => {
     const terminal = await prepare(openTerminal(), 20, [3]);
-    const { stdout, stderr } = await terminal.shell(`${run} --items-per-slot 4 :::: ~/items &
-held 3; wait_for '[ $(cat $(journals)/* | grep -c "{.end") = 19 ]'; kill_worker 3; open 3; wait $!`);
+    const { stdout, stderr } = await terminal.shell(`${run} --items-per-slot 4 :::: ~/items > /dev/null &
+held 3; wait_for '[ $(cat $(journals)/* | grep -c "{.end") = 19 ]'; kill_worker 3; open 3; wait $! || das retry last`);
     expect({ stdout, repeated: listRepeated(terminal), named: listNamed(stderr) }).toEqual({
       stdout: count(20),
       repeated: [3],
@@ -86,8 +86,8 @@ held 3; wait_for '[ $(cat $(journals)/* | grep -c "{.end") = 19 ]'; kill_worker 
 
   it('does not repeat the item of a killed worker if its input is missing', async () => {
     const terminal = await prepare(openTerminal(), 5, [3]);
-    const { code, stdout, stderr } = await terminal.shell(`${run} :::: ~/items &
-held 3; mv in/3 out; kill_worker 3; open 3; wait $!`);
+    const { code, stdout, stderr } = await terminal.shell(`${run} :::: ~/items > /dev/null &
+held 3; mv in/3 out; kill_worker 3; open 3; wait $! || das retry last`);
     expect(code).toBe(1);
     expect(stdout).toBe('1\n2\n4\n5\n');
     expect(listRepeated(terminal)).toEqual([]);
