@@ -6,6 +6,7 @@ from __future__ import annotations
 import gc
 import sys
 import threading
+from _weakref import ref
 from importlib.machinery import SourceFileLoader
 
 from .generators import GLOBAL_GENERATORS, Source, find_generators, find_global, has_generator_classes, report_seeds
@@ -22,7 +23,8 @@ class SeedWatch:
 
     def __init__(self, load: Callable[[Callable[[], None]], None]) -> None:
         self._thread: int | None = None
-        self._seeded: list[Any] = []
+        # A load can create or seed a generator for each of a million rows. The keys are the IDs.
+        self._seeded: dict[int, Callable[[], Any]] = {}
         # The digests of the global generators before the load, or directly after the import of their modules.
         self._before: dict[str, bytes] = {}
         self._watch_imports(load)
@@ -35,7 +37,7 @@ class SeedWatch:
 
     def _add(self, generator: object) -> None:
         if self._thread == threading.get_ident():
-            self._seeded.append(generator)
+            self._seeded[id(generator)] = ref(generator)
 
     def _note_global(self, name: str) -> None:
         if self.is_open and (source := find_global(name)):
@@ -58,7 +60,7 @@ class SeedWatch:
         SourceFileLoader.exec_module = exec_module  # type: ignore[assignment]
 
     def open(self) -> None:
-        self._thread, self._seeded, self._before = threading.get_ident(), [], {}
+        self._thread, self._seeded, self._before = threading.get_ident(), {}, {}
         for name in GLOBAL_GENERATORS:
             self._note_global(name)
         # The generators that exist already belong to an item, or are known.
@@ -69,7 +71,8 @@ class SeedWatch:
     def close(self) -> tuple[list[Source], list[Any]]:
         """Returns the global generators that the load has changed, and the other generators that it has created."""
         self._thread = None
-        created, self._seeded = self._seeded + (find_generators() if has_generator_classes() else []), []
+        created = [one for find in self._seeded.values() if (one := find()) is not None]
+        created += find_generators() if has_generator_classes() else []
         if self._has_frozen:
             gc.unfreeze()
         shared = [source for name in self._before if (source := find_global(name))]

@@ -76,6 +76,11 @@ it('leaves code without a seed alone', async () => {
   ]);
 });
 
+it('keeps no generator that the load has dropped', async () => {
+  const text = 'import weakref\nis_freed = weakref.ref(random.Random(1))() is None\ndef map(item): return is_freed';
+  expect((await run(text, mapRange(0, 1))).lines).toEqual(['true']);
+});
+
 it('gives the steps the same numbers, whatever their worker has run before', async () => {
   const text = `random.seed(1)\ndef split(): return [random.random()]\ndef map(item): return random.random()
 def gather(results): return random.random()`;
