@@ -52,6 +52,17 @@ it('never omits a variable that the command names', () =>
     needed: ['OUT'],
   }));
 
+it.each([
+  ['MAKEFLAGS', 's -j2 -- B=2 PIN=1234'],
+  ['MAKEFLAGS', ' -- PIN:=1234'],
+  ['SLURM_EXPORT_ENV', 'ALL,PIN=1234'],
+])('omits %s=%s together with the variable whose value it repeats', (name, value) => {
+  const job = createManifest({ variables: { [name]: value, PIN: '1234', IN: 'x' } });
+  expect(findPrivateVariables(job, parseDecisions('omit PIN'), 'send').omitted).toEqual([name, 'PIN'].sort());
+  expect(findPrivateVariables(job, parseDecisions('omit IN'), 'send').omitted).toEqual(['IN']);
+  expect(listUndecided(job)).toEqual(['IN', 'PIN']);
+});
+
 it('gives no worker an omitted variable', () =>
   expect(selectJobVariables(createJob('A B', { grants: { include: [], variables: [], omitted: ['B'] } }))).toEqual({
     A: 'x',

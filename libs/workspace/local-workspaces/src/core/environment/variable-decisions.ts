@@ -18,23 +18,34 @@ export interface PrivateVariables {
   readonly needed: readonly string[];
 }
 
+/** `make NAME=VALUE` and `sbatch --export=NAME=VALUE` repeat the value in these variables. */
+const repeatingNames = ['MAKEFLAGS', 'SLURM_EXPORT_ENV'];
+const listAssigned = (value = ''): string[] => [...value.matchAll(/(?:^|[\s,])(\w+)[:+?]*=/g)].map(([, name]) => name!);
+
 /** `others` is the decision for the variables that have none. */
 export function findPrivateVariables(
   job: VariableJob,
   decisions: VariableDecisions,
   others?: VariableDecision,
 ): PrivateVariables {
-  const names = Object.entries(selectJobVariables(job))
+  const variables = selectJobVariables(job);
+  const names = Object.entries(variables)
     .filter(([name, value]) => !isHarmlessVariable(name, value) && !isLocalVariable(name))
     .flatMap(([name]) => (job.grants.variables.includes(name) ? [] : name))
     .sort();
   const select = (decision?: VariableDecision): string[] =>
     names.filter((name) => (decisions.get(name) ?? others) === decision);
+  const refused = select('omit');
+  const repeating = repeatingNames.filter(
+    (name) =>
+      !job.grants.variables.includes(name) && listAssigned(variables[name]).some((one) => refused.includes(one)),
+  );
+  const unsent = [...new Set([...refused, ...repeating])].sort();
   const mentioned = listMentionedVariables(job);
   return {
     undecided: select(undefined),
-    omitted: select('omit').filter((name) => !mentioned.includes(name)),
-    needed: select('omit').filter((name) => mentioned.includes(name)),
+    omitted: unsent.filter((name) => !mentioned.includes(name)),
+    needed: unsent.filter((name) => mentioned.includes(name)),
   };
 }
 
