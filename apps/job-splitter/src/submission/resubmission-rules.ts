@@ -89,9 +89,15 @@ export function checkEarlierJob({ record, counts, items }: EarlierJob, series?: 
 
 /**
  * Checks that new code can run the items of the earlier job.
- * @throws Fault REQUEST_INVALID if only one of the scripts defines `map`, `reduce` or `main`.
+ * @throws Fault REQUEST_INVALID if only one of the scripts defines `map`, `reduce` or `main`, or if the new one lacks `split`.
  */
-export function checkFunctions(old: Functions, now: Functions, filename: string): void {
+export function checkFunctions({ functions: old, retry }: JobSpec, now: Functions, filename: string): void {
+  // Only a script with `split` reads the exact forms of such items (ADR 32).
+  if ((old.split || retry?.isSplit === true) && !now.split)
+    throw new Fault('REQUEST_INVALID', `${filename} does not define split, but the items of the job come from it`, {
+      field: 'code',
+      hint: 'keep split in the script, although a retry does not call it',
+    });
   for (const name of ['map', 'reduce', 'main'] as const) {
     if (old[name] === now[name]) continue;
     const [has, had] = now[name] ? ['defines', 'does not'] : ['does not define', 'does'];
@@ -153,6 +159,15 @@ function checkKeptResults(old: JobSpec, now: JobSpec): void {
     refuse(
       'command.results',
       `the finished items of job ${old.job} have ${before} results, but the others would have ${after} results`,
+    );
+  // `map` writes exact forms for `gather`, and JSON otherwise. For `reduce`, it always writes exact forms (ADR 32).
+  if (!old.functions.reduce && old.functions.gather !== now.functions.gather)
+    throw createFieldFault(
+      'code',
+      `only one of the scripts defines gather, so the results of job ${old.job} do not fit`,
+      {
+        hint: 'to run all items with the new script, add --all',
+      },
     );
   if (now.options.outputFiles === true && old.options.outputFiles !== true)
     refuse('outputFiles', `job ${old.job} kept no files, so the files of its finished items are missing`);

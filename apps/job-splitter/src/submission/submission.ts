@@ -218,7 +218,7 @@ export function planJob(
   const selected = hasTrait(code.language, 'runsCommand')
     ? listCommandFunctions(submission)
     : selectFunctions(defined, code);
-  if (earlier !== undefined) checkFunctions(earlier.functions, selected, code.filename);
+  if (earlier !== undefined) checkFunctions(earlier, selected, code.filename);
   const functions = earlier === undefined ? selected : { ...selected, split: false };
   const input = earlier === undefined ? toInputKind(submission, functions) : toStoredInput(earlier.input);
   checkOptions(submission, { language: code.language, functions, input });
