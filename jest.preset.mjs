@@ -1,6 +1,5 @@
 // The settings of Jest that all projects share.
 // Jest runs in CommonJS mode: swc turns our ESM TypeScript and the ESM-only packages into CommonJS.
-// (ESM mode fails on Node 20 where a CommonJS package requires Nest.)
 import { libraries } from './tools/boundaries.mjs';
 
 const transform = { legacyDecorator: true, decoratorMetadata: true };
@@ -42,7 +41,7 @@ export default {
     '\\.m?js$': [`${root}/tools/test/transform.cjs`, swc({ syntax: 'ecmascript' })],
   },
   transformIgnorePatterns: [
-    'node_modules/(?!(@nestjs|@peculiar|asn1js|devalue|hyparquet[a-z-]*|hysnappy|p-limit|p-map|sql-template-tag|strip-json-comments|unbash|yocto-queue|zstddec)/)',
+    'node_modules/(?!(@nestjs|@peculiar|asn1js|commander|devalue|eventsource-parser|fast-check|hyparquet[a-z-]*|hysnappy|iconv-lite|p-limit|p-map|pure-rand|sql-template-tag|strip-json-comments|unbash|yocto-queue)/)',
   ],
   coverageProvider: 'babel',
   coverageDirectory: `${root}/coverage`,

@@ -1,11 +1,11 @@
 # One image with the package: a node (default), some of its services (DAS_NODE_SERVICES), or `das`.
 # docker build -f infra/Dockerfile -t das-node .
-FROM node:22-bookworm-slim AS manifests
+FROM node:26-bookworm-slim AS manifests
 WORKDIR /clone
 COPY . .
 RUN mkdir /manifests && find . -name package.json -exec cp --parents --target-directory /manifests .npmrc package-lock.json {} +
 
-FROM node:22-bookworm-slim AS build
+FROM node:26-bookworm-slim AS build
 WORKDIR /clone
 # The packages have a layer of their own, so that a change of the sources does not download them again.
 COPY --from=manifests /manifests .
@@ -13,7 +13,7 @@ RUN npm ci --no-audit --no-fund
 COPY . .
 RUN npm run package -- /package && npm install --global --prefix /installed /package/das-node-*.tgz
 
-FROM node:22-bookworm-slim AS das
+FROM node:26-bookworm-slim AS das
 LABEL org.opencontainers.image.title="DAS Node" \
   org.opencontainers.image.description="Runs a script on all your machines" \
   org.opencontainers.image.licenses="Apache-2.0"
@@ -53,7 +53,7 @@ RUN npx tsc -p examples/nest-client && npm run package:client -- /package \
   && mkdir -p node_modules/@das-node/client \
   && tar -xzf /package/das-node-client-*.tgz -C node_modules/@das-node/client --strip-components 1
 
-FROM node:22-bookworm-slim AS examples
+FROM node:26-bookworm-slim AS examples
 WORKDIR /examples
 COPY --from=build-examples /clone/node_modules node_modules
 COPY --from=build-examples /clone/examples .

@@ -181,7 +181,7 @@ export const projects = {
   'libs/launcher/slurm': { das: ['kernel', 'contracts', 'api-client', 'platform'], npm: ['zod'], node: true },
   'libs/launcher/binary-installer': {
     das: ['kernel', 'platform', 'atomic-fs'],
-    npm: ['undici', 'tar', 'yauzl', 'zstddec', 'xz-decompress'],
+    npm: ['undici', 'tar', 'yauzl', 'xz-decompress'],
     node: true,
   },
   'libs/launcher/ssh': {

@@ -31,7 +31,7 @@ it('follows the compose specification', () => {
   const [dependency] = Object.values(plain.definitions.service.properties.depends_on.oneOf[1].patternProperties);
   Object.assign(dependency.properties, { restart: { type: 'boolean' }, required: { type: 'boolean' } });
   plain.properties.name = { type: 'string' };
-  const validate = new Ajv({ format: false }).compile(plain);
+  const validate = new Ajv({ strict: false, validateFormats: false }).compile(plain);
   for (const file of [compose, separate]) assert.ok(validate(file), JSON.stringify(validate.errors));
   assert.ok(!validate({ services: { worker: { ...compose.services.worker, mem_limmit: '1g' } } }));
 });

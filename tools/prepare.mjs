@@ -23,7 +23,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { readHead } from './read-head.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
-const nodeMin = [20, 19];
+const nodeMin = 26;
 const stampFile = join(root, 'node_modules', '.das-installed');
 const buildStampFile = join(root, 'node_modules', '.das-built');
 const checkedFile = join(root, 'dist', '.checked');
@@ -49,11 +49,8 @@ function checkWritable() {
 }
 
 function checkNode() {
-  const [major, minor] = process.versions.node.split('.').map(Number);
-  if (major > nodeMin[0] || (major === nodeMin[0] && minor >= nodeMin[1])) return;
-  fail(
-    `error: Node ${nodeMin.join('.')} or newer is needed; this is Node ${process.versions.node} (${process.execPath})`,
-  );
+  if (Number.parseInt(process.versions.node, 10) >= nodeMin) return;
+  fail(`error: Node ${nodeMin} or newer is needed; this is Node ${process.versions.node} (${process.execPath})`);
 }
 
 const sha256 = (text) => createHash('sha256').update(text).digest('hex');

@@ -24,7 +24,7 @@ function install(test, files) {
 
 function installBundle(test) {
   const { root, write } = install(test, {
-    'package.json': '{ "engines": { "node": ">=20.19" } }',
+    'package.json': '{ "engines": { "node": ">=26" } }',
     'dist/load-bundle.js': read('package/load-bundle.cjs'),
     'dist/das.js': "require('./load-bundle.js')('das', process.argv[2]);",
     'dist/one.js': "console.log('one');",

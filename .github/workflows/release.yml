@@ -34,7 +34,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
           package-manager-cache: false
       - name: Check that the tag matches the version
         run: test "$GITHUB_REF_NAME" = "v$(jq -r .version package.json)"
@@ -82,7 +82,7 @@ jobs:
           name: packages
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
       # npm never accepts a version twice, so a second attempt skips the packages that are already published.
       - run: |
           echo "$(npm config get registry | sed 's/^https://'):_authToken=$NPM_TOKEN" >> "$(npm config get userconfig)"

@@ -34,20 +34,6 @@ jobs:
       - uses: ./.github/actions/prepare
       - run: .ci/run
 
-  oldest:
-    name: package on Node.js 20.19
-    runs-on: ubuntu-24.04
-    timeout-minutes: 20
-    container:
-      image: node:20.19-bookworm
-      options: --privileged --init --shm-size 1g
-    steps:
-      - uses: actions/checkout@v6
-        with:
-          persist-credentials: false
-      - uses: ./.github/actions/prepare
-      - run: npm test -- tools/memberlist-package.spec.mjs e2e/src/cluster/package.spec.ts
-
   # An ordinary user on Ubuntu follows the hint of `das doctor`. The restriction of user namespaces stays on.
   apparmor:
     name: user namespaces on Ubuntu
@@ -59,7 +45,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
           package-manager-cache: false
       - run: sudo apt-get update && sudo apt-get install -y nats-server postgresql bubblewrap
       - run: npm ci && npm run build

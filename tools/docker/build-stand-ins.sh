@@ -1,7 +1,7 @@
 #!/bin/sh
 # build-stand-ins.sh FOLDER builds the file systems that take the place of the public images, for a machine that reaches no image
 # registry. It uses only packages of Debian and conda-forge, and needs root. local-docker.sh turns these folders into images:
-#   FOLDER/node     Debian 12 with Node.js 22 and npm. Like the official image, it has no Python and no bubblewrap.
+#   FOLDER/node     Debian 12 with Node.js 26 and npm. Like the official image, it has no Python and no bubblewrap.
 #   FOLDER/servers  Debian 13 with Postgres 17, NATS 2.10 and Jaeger 1.31.
 set -eu
 [ "$(id -u)" = 0 ] || { echo 'only root can build the stand-ins for images' >&2; exit 1; }
@@ -35,7 +35,7 @@ install_conda() {
 build_node() {
   root=$draft/node
   install_debian "$root" bookworm libstdc++6
-  install_conda "$root" nodejs=22 node npm npx
+  install_conda "$root" nodejs=26 node npm npx
   chroot "$root" useradd --uid 1000 --create-home node
   # npm must trust what this machine trusts, because a proxy may have its own certificate.
   cp -L /etc/ssl/certs/ca-certificates.crt "$root/root/ca.crt"

@@ -11,7 +11,7 @@ export async function bundlePoolWorker(root) {
     ssr: { noExternal: true },
     build: {
       ssr: true,
-      target: 'node20',
+      target: 'node26',
       write: false,
       rolldownOptions: {
         input: join(root, 'sdk/typescript/dist/worker.js'),

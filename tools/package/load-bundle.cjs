@@ -16,9 +16,7 @@ const checksumBytes = 4;
 
 function checkNode() {
   const needed = require('../package.json').engines.node.replace('>=', '');
-  const [majorMin, minorMin] = needed.split('.').map(Number);
-  const [major, minor] = process.versions.node.split('.').map(Number);
-  if (major > majorMin || (major === majorMin && minor >= minorMin)) return;
+  if (Number.parseInt(process.versions.node, 10) >= Number(needed)) return;
   console.error(`error: das needs Node.js ${needed} or newer, but ${process.execPath} is ${process.versions.node}`);
   console.error('hint: install a newer version from https://nodejs.org, and put it first on your PATH');
   process.exit(1);

@@ -118,7 +118,7 @@ export default defineConfig({
   ssr: { noExternal: true },
   build: {
     ssr: true,
-    target: 'node20',
+    target: 'node26',
     // Running nodes load some of the old files later.
     emptyOutDir: false,
     // The loader and `locateFile` need all chunks directly in `dist/`.
@@ -129,7 +129,7 @@ export default defineConfig({
       // The AWS SDK has an import cycle, which only prevents some chunks from being merged.
       checks: { ineffectiveChunkOptimization: false },
       output: {
-        // Node.js 20 has a code cache only for scripts, and `import()` does not work in a cached script.
+        // Node.js has a code cache only for scripts, and `import()` does not work in a cached script.
         format: 'cjs',
         dynamicImportInCjs: false,
         strict: true,

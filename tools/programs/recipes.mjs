@@ -37,7 +37,7 @@ const postgres = (major) => ({
  * that the kept files load. `omit` matches the exceptions from `keep`. The other fields are those of `Pin` in libs/launcher/binary-installer.
  */
 export const recipes = {
-  node: { conda: 'nodejs>=20.19,<21', main: 'bin/node', keep: ['bin/node'] },
+  node: { conda: 'nodejs=26', main: 'bin/node', keep: ['bin/node'] },
   python: {
     conda: 'python=3.13',
     main: 'bin/python3',

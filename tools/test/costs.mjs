@@ -1,7 +1,7 @@
 // The table of costs, and the budgets of the tiers. A cost is the number of seconds for which tests occupy one lane on two busy cores.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { groupBy, sumOf } from './lists.mjs';
+import { sumOf } from './lists.mjs';
 import { tiers } from './suites.mjs';
 
 const tableFile = join(import.meta.dirname, 'costs.json');
@@ -19,7 +19,7 @@ export const writeCosts = (costs) => writeFileSync(tableFile, `${JSON.stringify(
 /** The unit tests of a project share one entry, so that a new one needs no measurement. */
 const toEntry = ({ name, file, project }) => (project !== 'e2e' && file.endsWith('.ts') ? project : name);
 const groupByEntry = (suites, tier) => [
-  ...groupBy(
+  ...Map.groupBy(
     suites.filter((suite) => suite.tier === tier),
     toEntry,
   ),

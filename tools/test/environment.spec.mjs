@@ -29,7 +29,7 @@ const files = {
     });
     it('has the timeout of its file', () => new Promise(() => {}));`,
   'second.spec.ts': `
-    import fc from 'fast-check';
+    import * as fc from 'fast-check';
     afterAll(() => Promise.reject(new Error('cannot stop')));
     it('has the usual timeout', () => new Promise((resolve) => setTimeout(resolve, 20)));
     it('has the seed', () => void events.push('seed ' + fc.readConfigureGlobal().seed));

@@ -18,9 +18,6 @@ const oldestVersion = '3.9';
 const newestVersion = '3.15';
 // A folder has the version as its name, so none gets outdated.
 const [oldest, newest] = [oldestVersion, newestVersion].map((version) => join(chooseFolder('pythons'), version));
-/** The newest line of Node.js. */
-const newestNodeVersion = '26';
-const newestNode = join(chooseFolder('nodejs'), newestNodeVersion);
 /** Older than the Postgres of Debian 12 and Ubuntu 24.04, so a home can be converted between the two. */
 const otherPostgresVersion = '14';
 const otherPostgres = join(chooseFolder('postgres'), otherPostgresVersion);
@@ -67,7 +64,6 @@ export const programEnv = {
   DAS_TEST_OPENTELEMETRY: chooseFolder('opentelemetry'),
   DAS_TEST_PYTHON_OLDEST: process.env.DAS_TEST_PYTHON_OLDEST ?? join(oldest, 'bin/python'),
   DAS_TEST_PYTHON_NEWEST: process.env.DAS_TEST_PYTHON_NEWEST ?? join(newest, 'bin/python'),
-  DAS_TEST_NODEJS_NEWEST: process.env.DAS_TEST_NODEJS_NEWEST ?? join(newestNode, 'bin/node'),
 };
 
 const folders = [...programEnv.PATH.split(delimiter), '/usr/local/sbin', '/usr/sbin', join(installFolder, 'bin')];
@@ -193,10 +189,6 @@ export const table = {
   'python-newest': {
     paths: [programEnv.DAS_TEST_PYTHON_NEWEST],
     conda: fromConda([`python=${newestVersion}`, 'cloudpickle', 'joblib', 'numpy', 'pytest', 'tqdm'], newest),
-  },
-  'nodejs-newest': {
-    paths: [programEnv.DAS_TEST_NODEJS_NEWEST],
-    conda: fromConda([`nodejs=${newestNodeVersion}`], newestNode),
   },
   'python-opentelemetry': {
     paths: [join(programEnv.DAS_TEST_OPENTELEMETRY, 'bin/python3')],

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { lanes, readCosts, weigh } from './costs.mjs';
 import { readBranches } from './coverage.mjs';
 import { formatFailure } from './failures.mjs';
-import { groupBy, sumOf } from './lists.mjs';
+import { sumOf } from './lists.mjs';
 import { readResults, startTimer, toResult } from './results.mjs';
 import { getKind } from './suites.mjs';
 
@@ -14,7 +14,9 @@ import { getKind } from './suites.mjs';
  */
 export function planTasks(suites, costs) {
   const byWeight = (one, other) => weigh(other, costs) - weigh(one, costs);
-  const groups = groupBy(suites, (suite) => (getKind(suite) === 'e2e' ? (suite.pool ?? suite.name) : getKind(suite)));
+  const groups = Map.groupBy(suites, (suite) =>
+    getKind(suite) === 'e2e' ? (suite.pool ?? suite.name) : getKind(suite),
+  );
   const waiting = [...groups.values()].sort(byWeight);
   const tasks = [];
   while (waiting.length > 0) {

@@ -1,6 +1,6 @@
 // Turns the results of a run into the text at its end. Pure functions.
 import { formatFailure, formatFailures } from './failures.mjs';
-import { groupBy, sumOf } from './lists.mjs';
+import { sumOf } from './lists.mjs';
 import { otherTitle, parseReason, table } from './needs.mjs';
 
 const namesMax = 6;
@@ -33,10 +33,10 @@ function explainSkip(reason) {
 const formatCount = ({ length }, noun) => `${length} ${noun}${length === 1 ? ' was' : 's were'}`;
 
 function formatLeftOut(results, others, commands) {
-  const files = [...groupBy(others, ({ tier }) => tier)].map(
+  const files = [...Map.groupBy(others, ({ tier }) => tier)].map(
     ([tier, list]) => `${formatCount(list, 'file')} left to the tier ${tier}. To run that tier: ${tierCommands[tier]}`,
   );
-  const tests = [...groupBy(listSkips(results), ({ reason }) => reason)].flatMap(([reason, list]) => [
+  const tests = [...Map.groupBy(listSkips(results), ({ reason }) => reason)].flatMap(([reason, list]) => [
     `${formatCount(list, 'test')} skipped ${explainSkip(reason)}:`,
     `  ${formatNames([...new Set(list.map(({ name }) => name))])}`,
   ]);

@@ -52,7 +52,7 @@ let relayPort = 0;
 const recorder = createServer((near) => {
   const next = connect(relayPort, '127.0.0.1');
   for (const [from, to] of [[near, next] as const, [next, near] as const]) {
-    from.on('data', (data) => recorded.push(data)).on('error', () => undefined);
+    from.on('data', (data: Buffer) => recorded.push(data)).on('error', () => undefined);
     from.on('close', () => to.destroy()).pipe(to);
   }
 }).unref();

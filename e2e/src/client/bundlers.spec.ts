@@ -1,6 +1,6 @@
 // @tier release
 import { execFileSync } from 'node:child_process';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
 import { findFreePorts } from '../grpc/clients.js';
@@ -9,7 +9,7 @@ import { addDasToPath } from '../support/das-on-path.js';
 import { clusterForTests, until, userHome, writeFiles } from '../support/harness.js';
 import { Project } from './project.js';
 
-needs('bundler-projects', 'nodejs-newest');
+needs('bundler-projects');
 const waitMs = 400_000;
 const running = clusterForTests({ nodes: 1, split: false });
 const folder = createTestFolder();
@@ -41,7 +41,7 @@ async function createProject(name: string, section: string): Promise<{ project: 
   // npm cannot add a package to the workspace of Nx without a registry.
   execFileSync('cp', ['-a', join(installed.folder, 'node_modules/@das-node'), join(project.folder, 'node_modules')]);
   await writeFiles(project.folder, readFiles(section));
-  const PATH = `${dirname(process.env['DAS_TEST_NODEJS_NEWEST']!)}:${addDasToPath(project.folder)}`;
+  const PATH = addDasToPath(project.folder);
   const quiet = { NX_DAEMON: 'false', NX_NO_CLOUD: 'true', NEXT_TELEMETRY_DISABLED: '1' };
   return { project, env: { ...userHome, ...quiet, DAS_HOME: running.home, PATH } };
 }

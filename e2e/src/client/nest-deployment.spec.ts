@@ -48,7 +48,7 @@ const listRuns = () =>
 async function deploy(version: number): Promise<void> {
   await shop.build(version);
   deployedVersion = version;
-  replicas = ports.map((port) => shop.start([shop.node, 'dist/main.js'], { ...env, PORT: String(port) }));
+  replicas = ports.map((port) => shop.start([process.execPath, 'dist/main.js'], { ...env, PORT: String(port) }));
   for (const { child, stdout } of replicas)
     await until('a replica has started', async () => child.exitCode !== null || /successfully/.test(stdout()), waitMs);
   expect(replicas.map(({ child }) => child.exitCode)).toEqual([null, null]);

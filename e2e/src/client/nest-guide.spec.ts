@@ -1,7 +1,7 @@
 // @tier release
 import { execFileSync } from 'node:child_process';
 import { readFileSync, readdirSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { type TestPostgres, startTestPostgres } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
@@ -12,7 +12,7 @@ import { addDasToPath } from '../support/das-on-path.js';
 import { clusterForTests, repository, until, userHome, writeFiles } from '../support/harness.js';
 import { Project } from './project.js';
 
-needs('nest-project', 'nodejs-newest', 'psql', 'curl');
+needs('nest-project', 'psql', 'curl');
 const waitMs = 300_000;
 // Each page continues the application of the previous page.
 const guide = [
@@ -32,8 +32,7 @@ beforeAll(async () => {
   execFileSync('cp', ['-a', process.env['DAS_TEST_NEST_PROJECT']!, project.folder]);
   await project.addClient();
   project.link('@nestjs/microservices', '@nats-io');
-  // The Nest CLI and Vitest need a newer Node.js than the client.
-  const PATH = `${dirname(process.env['DAS_TEST_NODEJS_NEWEST']!)}:${addDasToPath(project.folder)}`;
+  const PATH = addDasToPath(project.folder);
   env = { ...userHome, DAS_HOME: running.home, PATH, PORT: String(await findFreePorts(1)), NO_COLOR: '1' };
   postgres = await startTestPostgres();
   env['DATABASE_URL'] = (await postgres.freshDatabase()).url;

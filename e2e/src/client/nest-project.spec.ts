@@ -1,6 +1,6 @@
 // @tier release
 import { readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
 import { SshSite } from '../ssh/site.js';
@@ -9,20 +9,17 @@ import { clusterForTests, until, userHome, writeFiles } from '../support/harness
 import { createNestProject, createPhoto, makeThumbnail } from './nest-project.js';
 import type { Project } from './project.js';
 
-needs('nest-project', 'nodejs-newest');
+needs('nest-project');
 const waitMs = 300_000;
 let photo: Buffer;
 let project: Project;
 /** Matches all warnings except that about a slow start, which a busy machine can cause. */
 const warning = /WARN(?!.* has no worker after )/;
 
-/** The Nest CLI and Vitest need a newer Node.js than the client. */
-const addNewestNode = (path = process.env['PATH']) => `${dirname(process.env['DAS_TEST_NODEJS_NEWEST']!)}:${path}`;
-
 beforeAll(async () => {
   photo = await createPhoto();
   project = await createNestProject(join(createTestFolder(), 'app'), photo);
-  await project.run(['node_modules/.bin/nest', 'build'], { PATH: addNewestNode() });
+  await project.run(['node_modules/.bin/nest', 'build']);
 }, waitMs);
 
 /** Waits until the application has started `count` times, and sends it the photo. */
@@ -56,9 +53,7 @@ describe('a new project from the Nest CLI, on one machine', () => {
     'passes its own tests, with and without the cluster',
     async () => {
       const env = getEnv();
-      expect(
-        await project.run(['npm', 'run', 'test:e2e'], { ...env, PATH: addNewestNode(env.PATH), NO_COLOR: '1' }),
-      ).toMatch(/Tests +2 passed/);
+      expect(await project.run(['npm', 'run', 'test:e2e'], { ...env, NO_COLOR: '1' })).toMatch(/Tests +2 passed/);
     },
     waitMs,
   );
@@ -71,7 +66,6 @@ describe('a new project from the Nest CLI, on one machine', () => {
       const source = readFileSync(join(project.folder, path), 'utf8');
       const watcher = project.start(['setsid', 'node_modules/.bin/nest', 'start', '--watch'], {
         ...env,
-        PATH: addNewestNode(env.PATH),
       });
       try {
         expect(await hasThumbnail(await post(watcher, photo), 24)).toBe(true);
@@ -81,7 +75,7 @@ describe('a new project from the Nest CLI, on one machine', () => {
         process.kill(-watcher.child.pid!, 'SIGINT');
         await watcher.ended;
         await writeFiles(project.folder, { [path]: source });
-        await project.run(['node_modules/.bin/nest', 'build'], { PATH: addNewestNode() });
+        await project.run(['node_modules/.bin/nest', 'build']);
       }
     },
     waitMs,

@@ -63,18 +63,16 @@ print({
 
 const piscina = `${head}
 import { deepStrictEqual } from 'node:assert';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Piscina } from 'piscina';
 const [ours, theirs] = [das.pool(module), new Piscina({ filename: module.href, name: 'echo', maxThreads: 1 })];
 const kinds = ['BigInt', 'BoxedValues', 'Date', 'Map', 'Set', 'TypedArray', 'SparseArray', 'NullPrototype'];
 const special = fc.constantFrom(/a./giu, /(?<a>a)/.exec('ba'), new ArrayBuffer(3), new TypeError('t', { cause: 1 }), '\\ud800');
 const any = fc.anything({ ...Object.fromEntries(kinds.map((kind) => ['with' + kind, true])), key: fc.string().filter((key) => key !== '__proto__') });
-const values = fc.sample(fc.tuple(any, special), { numRuns: 500, seed: Number(process.env.DAS_TEST_SEED ?? 1) });
-// Node.js 20 does not consider two invalid dates equal.
-const comparable = values.filter((value) => { try { return deepStrictEqual(structuredClone(value), structuredClone(value)) ?? true; } catch {} });
-for (const value of comparable.map((value) => Promise.all([ours.run('echo', value), theirs.run(value)]))) deepStrictEqual(...(await value));
+const values = await fc.sample(fc.tuple(any, special), { numRuns: 500, seed: Number(process.env.DAS_TEST_SEED ?? 1) });
+for (const value of values.map((value) => Promise.all([ours.run('echo', value), theirs.run(value)]))) deepStrictEqual(...(await value));
 await Promise.all([das.close(), theirs.destroy()]);
-print(comparable.length);`;
+print(values.length);`;
 
 const jobs = `${head}
 const readMark = { language: 'python', text: 'import os\\ndef map(n):\\n    return os.environ.get("MARK")' };
@@ -165,8 +163,9 @@ export const poolProject = {
   'masked-error.js': maskedError,
   'work.js': work,
   'traced-work.js': "import './tracing.js'; export * from './work.js';",
-  'tracing.js': `import { NodeSDK, tracing } from '@opentelemetry/sdk-node';
-    new NodeSDK({ spanProcessors: [new tracing.NoopSpanProcessor()], logRecordProcessors: [], metricReaders: [] }).start();`,
+  'tracing.js': `import { NodeSDK } from '@opentelemetry/sdk-node';
+    import { NoopSpanProcessor } from '@opentelemetry/sdk-trace';
+    new NodeSDK({ spanProcessors: [new NoopSpanProcessor()], logRecordProcessors: [], metricReaders: [] }).start();`,
   'lib/shout.js': "export { default as shout } from 'loud';",
   'node_modules/loud/package.json': '{}',
   'node_modules/loud/index.js': "module.exports = (text) => text.toUpperCase() + '!';",

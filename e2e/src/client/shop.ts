@@ -1,6 +1,6 @@
 /* The shop of the guides to NestJS, in a new project from the Nest CLI. */
 import { execFileSync } from 'node:child_process';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
 import { listSteps, readPage } from '../pages/page.js';
@@ -32,13 +32,10 @@ export const listRows = (upload: string, count: number): string[] =>
 export const formatCsv = (rows: readonly string[]): string => `sku,name,price,cost\n${rows.join('\n')}\n`;
 
 export class Shop extends Project {
-  /** The Nest CLI needs a newer Node.js than the client. Every account can run this one. */
-  readonly node = process.env['DAS_TEST_NODEJS_NEWEST']!;
-
   /** Adds a hook that installs the packages before the tests. */
   constructor() {
     super(join(createTestFolder(), 'shop'));
-    needs('nest-project', 'nodejs-newest', 'psql', 'curl');
+    needs('nest-project', 'psql', 'curl');
     beforeAll(async () => {
       execFileSync('cp', ['-a', process.env['DAS_TEST_NEST_PROJECT']!, this.folder]);
       await this.addClient();
@@ -56,7 +53,7 @@ export class Shop extends Project {
       ...patchFile(provider, 'return product;', record),
       ...patchFile(rootModule, 'forRoot()', `forRoot(${options})`),
     });
-    await this.run(['node_modules/.bin/nest', 'build'], { PATH: `${dirname(this.node)}:${process.env['PATH']}` });
+    await this.run(['node_modules/.bin/nest', 'build']);
   }
 }
 

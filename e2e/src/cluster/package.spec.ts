@@ -88,7 +88,7 @@ describe('the installed package', () => {
     const { code, stderr } = await installed.start('DAS_NODE_OPTIONS="-r ./old-node.cjs" das --help').ended;
     expect({ code, stderr }).toEqual({
       code: 1,
-      stderr: expect.stringMatching(/needs Node.js 20.19 or newer, but .* is 18.20.4/),
+      stderr: expect.stringMatching(/needs Node.js 26 or newer, but .* is 18.20.4/),
     });
   });
 

@@ -4,7 +4,7 @@ import { chmodSync, readdirSync, renameSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { api } from '@das/contracts';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type Ended, runDas } from '../support/command-line.js';
 import { tree, treeScript } from '../fuzz/trees.js';
 import { clusterForTests, script, until, writeFiles } from '../support/harness.js';
@@ -101,7 +101,7 @@ describe('the folders that a script controls', () => {
           2,
         ],
       ];
-      const property = fc.asyncProperty<[unknown[], number]>(tree, fc.constantFrom(1, 2), checkTree);
+      const property = fc.property<[unknown[], number]>(tree, fc.constantFrom(1, 2), checkTree);
       return fc.assert(property, { numRuns: count + examples.length, examples, endOnFailure: true });
     },
     120_000 + count * 20_000,

@@ -1,6 +1,6 @@
 // @tier release
 import type { JobView, Problem } from '@das/contracts';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type FuzzCase, fuzzCase } from './arbitraries.js';
 import { watchHealth } from './health-watch.js';
 import { clusterForTests, shared } from '../support/harness.js';
@@ -39,7 +39,7 @@ describe('any submission', () => {
     'is accepted and ends, or is refused with a readable message, while the node stays responsive',
     async () => {
       const rest = running.node(1);
-      const cases = fc.sample(fuzzCase, count).entries();
+      const cases = (await fc.sample(fuzzCase, { numRuns: count })).entries();
       const stopWatching = watchHealth(`${rest.url}/health/live`);
       const faults: string[] = [];
       const work = async (): Promise<void> => {

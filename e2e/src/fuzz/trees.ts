@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 /** Each character of a name stands for one byte, so a name need not be UTF-8. `data` and `kept.txt` exist on the client. */
 const name = fc.constantFrom(

@@ -25,7 +25,7 @@ const zipFiles = (texts: Readonly<Record<string, string>>): Uint8Array =>
 function submit(texts: Readonly<Record<string, string>>, spec: object, node = 1): Promise<JobView> {
   const form = new FormData();
   form.set('spec', JSON.stringify(spec));
-  form.set('code', new Blob([zipFiles(texts)]), 'code.zip');
+  form.set('code', new Blob([Buffer.from(zipFiles(texts))]), 'code.zip');
   return running.node(node).call(api.submitJob, {}, { upload: form });
 }
 

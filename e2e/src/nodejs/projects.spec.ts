@@ -1,6 +1,4 @@
 // @tier release
-import process from 'node:process';
-import { needs } from '@das/testing/run';
 import { clusterForTests, shared } from '../support/harness.js';
 import { compareWithBuild } from './compare.js';
 import { type ProjectName, projects } from './projects/index.js';
@@ -10,12 +8,6 @@ const names = Object.keys(projects) as ProjectName[];
 
 describe('a workspace job gives the results of the build', () => {
   it.each(names)('%s', (name) => compareWithBuild(running, name));
-});
-
-describe('a workspace job gives the results of the build with the newest Node.js', () => {
-  needs('nodejs-newest');
-  const node = process.env['DAS_TEST_NODEJS_NEWEST'] ?? '';
-  it.each(names)('%s', (name) => compareWithBuild(running, name, { node }));
 });
 
 describe('a sandbox job gives the results of the build', () => {

@@ -193,7 +193,7 @@ describe('the shop of the guides to NestJS', () => {
     async () => {
       const prepare = [
         ...listCommands(guide, 'Connect a NestJS application').slice(0, 2),
-        `export PORT=3000 DATABASE_URL=${database} PATH=${dirname(shop.node)}:$PATH`,
+        `export PORT=3000 DATABASE_URL=${database} PATH=${dirname(process.execPath)}:$PATH`,
         `cd ${shop.folder}`,
       ];
       const addresses = await expectImport((lines) => engine.run(prepare.join('\n') + lines));

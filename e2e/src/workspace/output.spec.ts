@@ -2,7 +2,7 @@
 // @needs procps
 // The result of a command is its bytes and its exit code. Outputs go to files, because the comparison reads these as bytes.
 import { needs } from '@das/testing/run';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type Terminal, machineForTests } from '../pages/machine.js';
 import { runOnFreshRemoteNode, saveHome } from './differential.js';
 
@@ -43,7 +43,10 @@ describe('das run prints the bytes of GNU parallel', () => {
   });
 
   it.each(['', '--items-per-slot 4'])('for random bytes and exit codes: %s', async (flags) => {
-    const outcomes = fc.sample(fc.tuple(fc.uint8Array(), fc.uint8Array(), fc.constantFrom(0, 0, 1, 2, 127, 255)), 40);
+    const outcomes = await fc.sample(
+      fc.tuple(fc.uint8Array(), fc.uint8Array(), fc.constantFrom(0, 0, 1, 2, 127, 255)),
+      { numRuns: 40 },
+    );
     const toOctal = (bytes: Uint8Array) =>
       Array.from(bytes, (byte) => `\\${byte.toString(8).padStart(3, '0')}`).join('');
     const scripts = outcomes.map(

@@ -1,5 +1,5 @@
 // @tier release
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { listLines, prepareComparison } from './against-parallel.js';
 
 /** The GNU options about items and placeholders. `gnu-parallel/expansions.spec.ts` compares more of their combinations, without a cluster. */
@@ -41,13 +41,15 @@ describe('no item is run as shell text', () => {
   const attacks = ['$(>ran)', '`>ran`', 'a[$(>ran)]', ';>ran;', '\n>ran\n', '{}', '{1}', '${HOME}', '-o', '::: ', '1'];
   const texts = fc.constantFrom(...attacks, ...Array.from(' \t\'"\\*?[]&~#!)}|/aü')).map((text) => Buffer.from(text));
   const bytes = fc.integer({ min: 2, max: 255 }).map((byte) => Buffer.of(byte));
-  const items = fc
-    .sample(fc.array(fc.oneof(texts, bytes), { maxLength: 6 }), 24)
-    .map((pieces) => Buffer.concat(pieces));
-  const words = items.map((item) => `$'${item.toString('hex').replaceAll(/../g, '\\x$&')}'`).join(' ');
-  const hex = Buffer.concat(items.flatMap((item) => [Buffer.from('<'), item, Buffer.from('>')])).toString('hex');
-  /** `show` prints the bytes of each argument. */
-  const prelude = `show() { printf '<%s>' "$@" | od -An -v -tx1; }; export -f show; printf '%s\\0' ${words} > items`;
+  let [hex, prelude] = ['', ''];
+  beforeAll(async () => {
+    const drawn = await fc.sample(fc.array(fc.oneof(texts, bytes), { maxLength: 6 }), { numRuns: 24 });
+    const items = drawn.map((pieces) => Buffer.concat(pieces));
+    const words = items.map((item) => `$'${item.toString('hex').replaceAll(/../g, '\\x$&')}'`).join(' ');
+    hex = Buffer.concat(items.flatMap((item) => [Buffer.from('<'), item, Buffer.from('>')])).toString('hex');
+    // `show` prints the bytes of each argument.
+    prelude = `show() { printf '<%s>' "$@" | od -An -v -tx1; }; export -f show; printf '%s\\0' ${words} > items; set -- ${words}`;
+  });
 
   it.each([
     '-0 show ::: "$@"',
@@ -65,13 +67,15 @@ describe('no item is run as shell text', () => {
     "-d '\\001' show < <(tr '\\0' '\\1' < items)",
     '-0 --wd in --nice 19 show :::: items',
   ])('das run %s', async (line) => {
-    const { stdout, tree } = await run(`${prelude}; set -- ${words}\ndas run ${line}`);
+    const { stdout, tree } = await run(`${prelude}\ndas run ${line}`);
     expect(stdout.replaceAll(/\s/g, '')).toEqual(hex);
     expect(Object.keys(tree).filter((path) => path.endsWith('ran'))).toEqual([]);
   });
 
   it('the blocks of --pipe are exact', async () => {
-    const input = Buffer.from(fc.sample(fc.uint8Array({ minLength: 3_000, maxLength: 3_000 }), 1)[0] ?? []);
+    const input = Buffer.from(
+      (await fc.sample(fc.uint8Array({ minLength: 3_000, maxLength: 3_000 }), { numRuns: 1 }))[0] ?? [],
+    );
     const { stdout } = await run(
       `base64 -d <<< ${input.toString('base64')} | das run --pipe --block 700 od -An -v -tx1`,
     );

@@ -1,5 +1,5 @@
 import { type OptionUnit, optionFields, optionUnits, resourceLimitsSchema } from '@das/contracts';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parseJobOptions, parseOptionText, parsePlacement } from './options.js';
 import { UsageError } from './parse.js';
 

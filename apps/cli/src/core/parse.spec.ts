@@ -1,5 +1,5 @@
 import { formatExactJson } from '@das/input';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   UsageError,
   parseInteger,

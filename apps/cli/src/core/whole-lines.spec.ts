@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { alignToLines, heldBytesMax } from './whole-lines.js';
 
 async function align(pieces: readonly string[]): Promise<string[]> {
@@ -10,7 +10,7 @@ async function align(pieces: readonly string[]): Promise<string[]> {
 
 it('keeps all bytes, and ends each piece except the last one with a line feed', () =>
   fc.assert(
-    fc.asyncProperty(fc.array(fc.string({ unit: fc.constantFrom('a', 'b', '\n') })), async (pieces) => {
+    fc.property(fc.array(fc.string({ unit: fc.constantFrom('a', 'b', '\n') })), async (pieces) => {
       const aligned = await align(pieces);
       expect(aligned.join('')).toBe(pieces.join(''));
       expect(aligned.slice(0, -1).filter((piece) => !piece.endsWith('\n'))).toEqual([]);

@@ -4,7 +4,6 @@ import { buffer } from 'node:stream/consumers';
 import { cutFromPack } from '@das/bundles';
 import { type ClusterClient, NoClusterError, ProblemError, readBody, hasCode } from '@das/api-client';
 import { type OutputFile, api } from '@das/contracts';
-import { groupBy } from '@das/kernel';
 import { yieldTurn } from '@das/platform/basics';
 import pMap from 'p-map';
 import { toOutputError } from '../process-io.js';
@@ -24,7 +23,7 @@ export async function downloadPacked(
   targets: readonly Target[],
   signal: AbortSignal,
 ): Promise<void> {
-  const packs = groupBy(targets, ([, { pack }]) => pack?.object);
+  const packs = Map.groupBy(targets, ([, { pack }]) => pack?.object);
   const folders = new Set<string>();
   const savePack = async ([object, files]: [string | undefined, Target[]]): Promise<void> => {
     const explain = (error: unknown): never => {

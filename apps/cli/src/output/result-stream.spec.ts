@@ -1,5 +1,5 @@
 import type { JobId } from '@das/kernel';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { FollowedResult, NullResults } from './result-stream.js';
 
 async function follow(pieces: readonly string[]) {
@@ -20,7 +20,7 @@ describe('a followed result', () => {
 
   it('is passed on without a final failure line, however it is divided into chunks', () =>
     fc.assert(
-      fc.asyncProperty(fc.array(fc.nat(60), { maxLength: 6 }), async (cuts) => {
+      fc.property(fc.array(fc.nat(60), { maxLength: 6 }), async (cuts) => {
         const whole = `1\n{"$fail":2}\n${failureLine}`;
         const places = [0, ...cuts.map((cut) => Math.min(cut, whole.length)).sort((a, b) => a - b), whole.length];
         const pieces = places.slice(1).map((to, i) => whole.slice(places[i], to));

@@ -6,7 +6,8 @@ import { Controller, type INestApplication, Module } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
 import { ExecutionContextHost } from '@nestjs/core/helpers/execution-context-host.js';
 import { context } from '@opentelemetry/api';
-import { node } from '@opentelemetry/sdk-node';
+import { NodeSDK } from '@opentelemetry/sdk-node';
+import { NoopSpanProcessor } from '@opentelemetry/sdk-trace';
 import { firstValueFrom, of } from 'rxjs';
 import request from 'supertest';
 import { type Caller, setCaller } from '../shared/caller.js';
@@ -31,7 +32,7 @@ class TracedModule {}
 describe('TraceInterceptor', () => {
   let app: INestApplication;
   beforeAll(async () => {
-    new node.NodeTracerProvider().register();
+    new NodeSDK({ spanProcessors: [new NoopSpanProcessor()], logRecordProcessors: [], metricReaders: [] }).start();
     app = await NestFactory.create(TracedModule, { logger: false, abortOnError: false, bodyParser: false });
     app.use((request: object, _: unknown, next: () => void) => (setCaller(request, {} as Caller), next()));
     await app.listen(0, '127.0.0.1');

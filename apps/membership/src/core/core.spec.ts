@@ -1,5 +1,5 @@
 import { parseLabels } from '@das/contracts';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { DepartedMembers, mustJoin } from './presence.js';
 import { type RingKey, planKeys } from './key-ring.js';
 import { type MemberFacts, decodeMeta, encodeMeta } from './meta.js';

@@ -1,5 +1,5 @@
 import type { AttemptRef, ReplyOf, RequestOf, findLiveAttempt, findLiveAttempts } from '@das/contracts';
-import { type JobId, type NodeId, groupBy } from '@das/kernel';
+import { type JobId, type NodeId } from '@das/kernel';
 import { findLiveNode } from '@das/store-core';
 import { Injectable } from '@nestjs/common';
 import { Database } from '../database/database.service.js';
@@ -40,7 +40,7 @@ export class AttemptsRepository {
       const found = await this.findLiveAttempts({ job, attempts });
       attempts.forEach((one, at) => nodes.set(one, found.nodes[at] ?? undefined));
     };
-    await Promise.all([...groupBy(all, ({ job }) => job)].map(findOfJob));
+    await Promise.all([...Map.groupBy(all, ({ job }) => job)].map(findOfJob));
     return all.map((one) => ({ node: nodes.get(one) }));
   }
 }

@@ -1,5 +1,5 @@
 import type { ReplyOf, RequestOf, advanceJob, savePlan } from '@das/contracts';
-import { type JobId, type PartId, groupBy } from '@das/kernel';
+import { type JobId, type PartId } from '@das/kernel';
 import { type SaveDecision, type StoredPart, decideAdvance, decideSave, listOmitted } from '@das/store-core';
 import { Injectable } from '@nestjs/common';
 import { encodePartKind } from '../database/codes.js';
@@ -99,7 +99,7 @@ async function lockNamedParts(
     query,
     keys.filter((key) => !has.has(formatKey(key))),
   );
-  return groupBy([...open, ...settled], ({ jobNo }) => jobNo);
+  return Map.groupBy([...open, ...settled], ({ jobNo }) => jobNo);
 }
 
 const mapCode = encodePartKind('map');

@@ -1,27 +1,27 @@
 import { testSeed } from '@das/testing/run';
-import fc from 'fast-check';
-import { clusterForTests } from '../../support/harness.js';
+import * as fc from 'fast-check';
+import { type TestCluster, clusterForTests } from '../../support/harness.js';
 import { counterForTests } from './counter.js';
-import { checkScenario, drawScenarios } from './scenarios.js';
+import { type Scenario, checkScenario, drawScenarios } from './scenarios.js';
 
-/** Declares one test for each random job. Its title has the whole scenario. */
+/** Declares one test for each random job. A failure shows the whole scenario. */
 export function testEffects(runs: { readonly calm: number; readonly losses: number }, offset = 0): void {
   const counter = counterForTests();
-  const seed = testSeed + offset;
+  const testEach = (running: TestCluster, scenarios: fc.Arbitrary<Scenario>, count: number): void =>
+    it.each(Array.from({ length: count }, (_, index) => offset * 1_000 + index))('scenario %i', (index) =>
+      fc.assert(
+        fc.property(fc.noBias(scenarios), (scenario) => checkScenario(running, counter, scenario)),
+        { seed: testSeed + index, numRuns: 1, endOnFailure: true },
+      ),
+    );
 
   describe('an item runs at most once more than its retries allow', () => {
     const running = clusterForTests({ nodes: 2 });
-    const scenarios = fc.sample(drawScenarios('none', 'none', 'cancel', 'drain'), {
-      seed,
-      numRuns: runs.calm,
-      unbiased: true,
-    });
-    it.each(scenarios)('%j', (scenario) => checkScenario(running, counter, scenario));
+    testEach(running, drawScenarios('none', 'none', 'cancel', 'drain'), runs.calm);
   });
 
   describe('the status covers each item that has run again after the loss of a node', () => {
     const running = clusterForTests({ nodes: 2, detectors: 'real' });
-    const scenarios = fc.sample(drawScenarios('kill', 'restart'), { seed, numRuns: runs.losses, unbiased: true });
-    it.each(scenarios)('%j', (scenario) => checkScenario(running, counter, scenario));
+    testEach(running, drawScenarios('kill', 'restart'), runs.losses);
   });
 }

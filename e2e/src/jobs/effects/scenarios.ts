@@ -1,6 +1,6 @@
 /* Random jobs with real workers, whose effects a server outside the cluster counts. */
 import { api } from '@das/contracts';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type TestCluster, restoreCluster } from '../../support/harness.js';
 import type { Counter, Order } from './counter.js';
 import { type ProgramName, listFailed, listReported, programs, toEffectJob } from './programs.js';
@@ -41,7 +41,7 @@ export const drawScenarios = <Event extends string>(...events: Event[]) =>
     }),
   });
 type Event = 'none' | 'cancel' | 'drain' | 'kill' | 'restart';
-type Scenario = ReturnType<typeof drawScenarios<Event>> extends fc.Arbitrary<infer Drawn> ? Drawn : never;
+export type Scenario = ReturnType<typeof drawScenarios<Event>> extends fc.Arbitrary<infer Drawn> ? Drawn : never;
 
 function toOptions({ program, options, troubles: drawn, event, isShared }: Scenario) {
   const hangs = drawn.some(({ order }) => order.end === 'hang' || order.end === 'spin');

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { AtomTable } from './atom-table.js';
 import { formatMetta, parseMetta } from './metta.js';
 import { parseQuery } from './query.js';
@@ -16,14 +16,14 @@ const listMatches = (...args: Parameters<typeof startSearch>): string[] =>
 const joinClauses = (clauses: readonly string[]): string => clauses.reduce((all, one) => `(and ${all} ${one})`);
 
 describe('search', () => {
-  it('finds the same answers as trying all values of the variables', () => {
+  it('finds the same answers as trying all values of the variables', async () => {
     const symbols = ['a', 'b', 'c'];
     const createExpression = (names: string[]) =>
       fc.array(fc.constantFrom(...names), { minLength: 2, maxLength: 3 }).map(formatMetta);
     const allFacts = fc.array(createExpression(symbols), { minLength: 10, maxLength: 30 });
     const pattern = createExpression([...symbols, '$x', '$y']).filter((text) => text.includes('$'));
     const allPatterns = fc.array(pattern, { minLength: 1, maxLength: 3 });
-    fc.assert(
+    await fc.assert(
       fc.property(allFacts, allPatterns, (facts, patterns) => {
         const fill = (x: string, y: string) => patterns.map((text) => text.replaceAll('$x', x).replaceAll('$y', y));
         const expected = symbols

@@ -1,5 +1,5 @@
 import { Readable } from 'node:stream';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { splitLines, readServerEvents } from './sse.js';
 
 async function* chunks(text: string, cuts: readonly number[]): AsyncGenerator<Uint8Array> {
@@ -23,7 +23,7 @@ const stream =
 
 it('a stream contains the same events however it is divided into chunks', () =>
   fc.assert(
-    fc.asyncProperty(fc.array(fc.nat(9), { maxLength: 60 }), async (cuts) => {
+    fc.property(fc.array(fc.nat(9), { maxLength: 60 }), async (cuts) => {
       expect(await all(readServerEvents(chunks(stream, cuts)))).toEqual([
         { id: '1', event: 'state', data: '{"ü":1}' },
         { id: '2', event: 'message', data: 'a\n b' },

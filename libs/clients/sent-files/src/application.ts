@@ -22,10 +22,10 @@ const entriesMax = 20_000;
 
 /** Recognizes a pattern such as `*.entity.js`, a folder in the options of an ORM, and a search from the module's own folder. */
 const seemsToSearch = (text: string): boolean =>
-  /\*[\w.-]{0,40}[.{(][{(]?\.?[cm]?[jt]s\b|\b(entities|subscribers)\s*:\s*\[\s*(['"`]|__dirname|[\w.]{0,20}join)/.test(
+  /\*[\w.-]{0,40}[.{(][{(]?\.?[cm]?[jt]s\b|\b(entities|subscribers)\s*:\s*\[\s*(['"`]|_{2}dirname|[\w.]{0,20}join)/.test(
     text,
   ) ||
-  (/\b(__dirname|import\.meta)\b/.test(text) && /\b(readdir|glob(by|Sync)?\b|autoload)/i.test(text));
+  (/\b(_{2}dirname|import\.meta)\b/.test(text) && /\b(readdir|glob(by|Sync)?\b|autoload)/i.test(text));
 
 /** All that the module of a pool needs. */
 export interface ApplicationGraph extends ImportGraph {

@@ -35,6 +35,5 @@ export {
   tryOr,
 } from './errors.js';
 export { shareBatches, shareRuns } from './share-runs.js';
-export { groupBy } from './group-by.js';
 export { parseProcessStat } from './process-stat.js';
 export { contains, getName, getParent, listAncestors, listNamesBelow, shortenPath } from './path-names.js';

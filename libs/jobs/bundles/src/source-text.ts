@@ -1,4 +1,4 @@
-import { isUtf8 } from 'node:buffer';
+import { isAscii, isUtf8 } from 'node:buffer';
 import { Fault, detectLanguage, defaultLanguage, hasTrait } from '@das/contracts';
 import iconv from 'iconv-lite';
 
@@ -23,9 +23,16 @@ export function decodeSource(bytes: Buffer, filename: string, language?: string)
     if (isUtf8(bytes)) return bytes.toString('utf8');
     throw createEncodingFault(bytes, filename, encoding ?? 'UTF-8');
   }
-  const text = iconv.encodingExists(encoding) ? iconv.decode(bytes, encoding) : replacement;
+  const text = decodeDeclared(bytes, encoding);
   if (text.includes(replacement)) throw createEncodingFault(bytes, filename, encoding);
   return text;
+}
+
+/** The library follows browsers, which read ASCII and Latin-1 as Windows-1252. Python does not. */
+function decodeDeclared(bytes: Buffer, encoding: string): string {
+  if (/^(?:us[-_])?ascii$/i.test(encoding)) return isAscii(bytes) ? bytes.toString('latin1') : replacement;
+  if (/^(?:latin|l|iso[-_]?8859)[-_]?1$/i.test(encoding)) return bytes.toString('latin1');
+  return iconv.encodingExists(encoding) ? iconv.decode(bytes, encoding) : replacement;
 }
 
 function findEncoding(bytes: Buffer): string | undefined {

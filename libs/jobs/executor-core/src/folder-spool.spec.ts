@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import process from 'node:process';
 import { promisify } from 'node:util';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { listSyncs } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
 import { headerBytes, rawBytesMax, toSpoolName } from './spool-file.js';
@@ -131,7 +131,7 @@ describe('a spool in a folder', () => {
     );
     const files = fc.record({ head: fc.json(), raw: fc.array(fc.uint8Array({ maxLength: 60 }), { maxLength: 4 }) });
     await fc.assert(
-      fc.asyncProperty(files, damages, async (written, damage) => {
+      fc.property(files, damages, async (written, damage) => {
         await spool.write(name, written);
         expect(await survives()).toBe(true);
         const bytes = await readFile(path());

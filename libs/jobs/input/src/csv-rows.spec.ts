@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { openFiles, readFiles } from './testing/read-files.js';
 
 type Options = Parameters<typeof readFiles>[1];
@@ -24,7 +24,7 @@ describe('the rows of a table', () => {
 
   it('are read as written if only the fields that need quotes have them', () =>
     fc.assert(
-      fc.asyncProperty(
+      fc.property(
         createRows('\n', '\r', '\t'),
         fc.constantFrom(',', ';'),
         chunkSizes,
@@ -39,7 +39,7 @@ describe('the rows of a table', () => {
 
   it('keep all quotes if tabs separate the fields', () =>
     fc.assert(
-      fc.asyncProperty(createRows(), fc.constantFrom('x.tsv', 'x.csv'), chunkSizes, async (rows, name, chunkBytes) => {
+      fc.property(createRows(), fc.constantFrom('x.tsv', 'x.csv'), chunkSizes, async (rows, name, chunkBytes) => {
         const text = [['a', 'b'], ...rows].map((row) => row.join('\t')).join('\n');
         expect(await read(text, { format: 'csv', chunkBytes }, name)).toEqual(toObjects(rows));
       }),
@@ -47,7 +47,7 @@ describe('the rows of a table', () => {
 
   it('are read or rejected with a reason, for any text', () =>
     fc.assert(
-      fc.asyncProperty(fc.string({ unit: fc.constantFrom(...'a1",;\t\r\n') }), async (text) => {
+      fc.property(fc.string({ unit: fc.constantFrom(...'a1",;\t\r\n') }), async (text) => {
         await read(text).catch((error: unknown) => expect(error).toMatchObject({ name: 'InputError' }));
       }),
     ));

@@ -22,7 +22,9 @@ export const parsers: Partial<ParquetParsers> = {
 
 /** Without its annotation, the library returns a decimal as it is stored. */
 export const withRawDecimal = (element: SchemaElement): SchemaElement =>
-  element.converted_type === 'DECIMAL' ? { ...element, converted_type: undefined } : element;
+  element.converted_type === 'DECIMAL' || element.logical_type?.type === 'DECIMAL'
+    ? { ...element, converted_type: undefined, logical_type: undefined }
+    : element;
 
 /** Returns the JSON text of a value of a column. @throws TypeError if JSON cannot represent it. */
 export function formatValue(value: unknown, column: SchemaTree): string {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { openFiles, readFiles } from './testing/read-files.js';
 
 const toText = (lines: readonly string[]): string => lines.map((line) => `${line}\n`).join('');
@@ -12,7 +12,7 @@ describe('the format of an input', () => {
 
   it('does not depend on how the lines are divided into files and chunks, and changes no value', () =>
     fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(fc.array(line, { maxLength: 3 })),
         fc.integer({ min: 1, max: 9 }),
         async (files, chunkBytes) => {

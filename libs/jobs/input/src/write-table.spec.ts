@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream';
 import { buffer, text } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { InputSummary } from './core/input-summary.js';
 import { formatMembers, listMembers } from './core/json-text.js';
 import { formatRow } from './core/table.js';
@@ -108,7 +108,7 @@ describe('a table of awkward values', () => {
     ['r.parquet', 'parquet'],
   ])('is read back unchanged from %s, or is refused', (name, format) =>
     fc.assert(
-      fc.asyncProperty(tables, async (rows) => {
+      fc.property(tables, async (rows) => {
         const written = await write(
           format,
           rows.map((row) => [undefined, row]),

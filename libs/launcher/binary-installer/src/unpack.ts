@@ -1,9 +1,8 @@
 import { buffer } from 'node:stream/consumers';
-import { yieldTurn } from '@das/platform/basics';
+import { createZstdDecompress } from 'node:zlib';
 import { type ReadEntry, extract } from 'tar';
 import xz from 'xz-decompress';
 import { fromBufferPromise } from 'yauzl';
-import { ZSTDDecoder } from 'zstddec/stream';
 import { readDebData } from './core/deb.js';
 import { type ExtractionRules, placeEntry } from './core/pins.js';
 
@@ -15,21 +14,8 @@ async function readCondaData(conda: Buffer): Promise<Buffer> {
   throw new Error('the package has no files');
 }
 
-async function* readConda(conda: Buffer): AsyncGenerator<Uint8Array> {
-  const decoder = new ZSTDDecoder();
-  await decoder.init();
-  let wasEmpty = false;
-  for (const chunk of decoder.decodeStreaming([await readCondaData(conda)])) {
-    // After an error, the decoder yields empty chunks without end.
-    if (wasEmpty && chunk.length === 0) throw new Error('the package cannot be decompressed');
-    wasEmpty = chunk.length === 0;
-    yield chunk;
-    await yieldTurn();
-  }
-}
-
 const readDeb = (deb: Uint8Array): AsyncIterable<Uint8Array> =>
-  new xz.XzReadableStream(new Blob([readDebData(deb)]).stream());
+  new xz.XzReadableStream(new Blob([readDebData(deb) as Uint8Array<ArrayBuffer>]).stream());
 
 /**
  * Writes the needed files of a package of conda or Debian into a folder. Unlike conda, it writes no path into the files, so the folder can
@@ -49,7 +35,7 @@ export async function unpack(name: string, content: Buffer, cut: ExtractionRules
   const writer = extract({ cwd: folder, filter, sync: true, strict: true, preserveOwner: false, preservePaths: true });
   const errors: Error[] = [];
   writer.on('error', (error: Error) => errors.push(error));
-  const chunks = name.endsWith('.deb') ? readDeb(content) : readConda(content);
+  const chunks = name.endsWith('.deb') ? readDeb(content) : createZstdDecompress().end(await readCondaData(content));
   for await (const chunk of chunks) writer.write(Buffer.from(chunk));
   writer.end();
   if (errors[0]) throw errors[0];

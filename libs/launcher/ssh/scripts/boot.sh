@@ -12,7 +12,7 @@
   }
   fail_to_write() { fail "unwritable $root: $(printf %s "$1" | tail -n 1 | sed 's/.*: //')"; }
 
-  check_node() { node -e "const [a, b] = process.versions.node.split('.'); process.exit(a * 1000 + +b < $NODE_JS_MIN ? 1 : 0)"; }
+  check_node() { node -e "process.exit(parseInt(process.versions.node) < $NODE_JS_MIN ? 1 : 0)"; }
   check_python() { python3 -I -S -c 'import ctypes, sys; sys.exit(sys.version_info < (3, 9))'; }
   # Only the node can try a mount, but a short first job ends before that. With our launcher for AppArmor, unshare shows nothing.
   seems_unable_to_mount() {

@@ -4,7 +4,7 @@
 'use strict';
 const { readSync } = require('node:fs');
 const { builtinModules } = require('node:module');
-const { SourceTextModule, SyntheticModule, constants } = require('node:vm');
+const { SourceTextModule, SyntheticModule } = require('node:vm');
 
 const load = require;
 const globals = ['console', 'process', 'crypto'];
@@ -38,8 +38,8 @@ function synthetic(identifier, value) {
 }
 
 async function main() {
-  if (constants?.USE_MAIN_CONTEXT_DEFAULT_LOADER === undefined) {
-    require('node:fs').writeSync(2, `it is Node.js ${process.versions.node}, and 20.12 or newer is needed\n`);
+  if (Number.parseInt(process.versions.node, 10) < 26) {
+    require('node:fs').writeSync(2, `it is Node.js ${process.versions.node}, and 26 or newer is needed\n`);
     process.reallyExit(1);
   }
   // The title replaces this text in `ps`.
@@ -62,8 +62,7 @@ async function main() {
   await first.evaluate();
   tidyGlobals();
   process.argv.length = 1;
-  const sources = new Map(head.modules);
-  await first.namespace.start(head, { builtin, readSource: (name) => sources.get(name) });
+  await first.namespace.start();
 }
 
 main().catch((fault) => {

@@ -20,23 +20,22 @@ export class Compiler {
 
   /**
    * Returns the `code` of a file, and whether it `isModule`. The first call decides the format, so that a file has one instance.
-   * `prefersCommonJs` converts an ES module if that is possible; the result then has `wasModule`.
    * @throws SyntaxError; Error if the file or its tsconfig.json cannot be read.
    */
-  compile(path, prefersCommonJs) {
-    if (!this.#compiled.has(path)) this.#compiled.set(path, this.#compileOnce(path, prefersCommonJs));
+  compile(path) {
+    if (!this.#compiled.has(path)) this.#compiled.set(path, this.#compileOnce(path));
     return this.#compiled.get(path);
   }
 
-  #compileOnce(path, prefersCommonJs) {
+  #compileOnce(path) {
     const project = this.#findProject(path);
     const source = project.program.getSourceFile(path);
     if (source === undefined) throw new Error(`${path} cannot be read`);
     checkSyntax(this.ts, project.program, source);
     const isModule = this.#isModule(project, source);
-    if (isModule && !prefersCommonJs) return { code: this.#emit(project, source, true), isModule };
+    if (isModule) return { code: this.#emit(project, source, true), isModule };
     const code = this.#emit(project, source, false);
-    if (path.endsWith('.cts') || !hasModuleSyntax(code)) return { code, isModule: false, wasModule: isModule };
+    if (path.endsWith('.cts') || !hasModuleSyntax(code)) return { code, isModule: false };
     // The file uses `import.meta` or `await` at its top level. Its default imports need the other files as ES modules too.
     project.usesModules = true;
     return { code: this.#emit(project, source, true), isModule: true };

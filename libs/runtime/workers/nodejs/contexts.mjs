@@ -1,6 +1,6 @@
 /**
  * Gives each item its own asynchronous context, so that a later item never sees what an earlier one has set with
- * `AsyncLocalStorage.enterWith`. It uses no AsyncLocalStorage itself, because before Node.js 24 that slows down every promise of the script.
+ * `AsyncLocalStorage.enterWith`.
  */
 import { AsyncResource } from 'node:async_hooks';
 

@@ -35,15 +35,15 @@ listeners.push(() => ({ ${names} } = das));`;
 
 /**
  * Returns the source of an ES module that requires a file, and exports these names of it. The default export is `module.exports`, as in
- * Node.js, unless the file was an ES module before its compilation.
+ * Node.js.
  */
-export function writeWrapper(path, names = [], wasModule = false) {
+export function writeWrapper(path, names = []) {
   const exports = [...new Set(names)]
     .filter((name) => name !== 'default')
     .map((name) => JSON.stringify(name))
     .map((name, index) => `const value${index} = exported[${name}]; export { value${index} as ${name} };`);
   return `${head}
 const exported = ${bridge}.require(${JSON.stringify(path)});
-export default exported${wasModule ? '.default' : ''};
+export default exported;
 ${exports.join('\n')}`;
 }

@@ -1,7 +1,4 @@
-/**
- * The hooks that extend `import` of Node.js: by the module `das`, the submitted text of the entry file, and TypeScript. Node.js can run them
- * in another thread, so this module imports no other module of the worker.
- */
+/** The hooks that extend `import` of Node.js: by the module `das`, the submitted text of the entry file, and TypeScript. */
 import { statSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, resolve as resolvePath } from 'node:path';
@@ -42,16 +39,6 @@ function findLeniently(specifier, parent, thrown) {
   }
 }
 
-/** Like `try` and `catch`, for a function that can be synchronous or asynchronous. */
-function recover(run, handle) {
-  try {
-    const result = run();
-    return result instanceof Promise ? result.catch(handle) : result;
-  } catch (thrown) {
-    return handle(thrown);
-  }
-}
-
 const isRequire = ({ conditions = [] }) => [...conditions].includes('require');
 
 /**
@@ -68,10 +55,11 @@ export function createHooks(entryUrl, provide, onLoad) {
       const parent = context.parentURL?.startsWith('file:') ? fileURLToPath(context.parentURL) : undefined;
       // A JavaScript file next to a TypeScript file is the result of an earlier build.
       const source = parent !== undefined && isTypeScript(parent) ? findSource(specifier, parent) : undefined;
-      return recover(
-        () => next(source === undefined ? specifier : pathToFileURL(source).href, context),
-        (thrown) => resolveTo(findLeniently(specifier, parent, thrown)),
-      );
+      try {
+        return next(source === undefined ? specifier : pathToFileURL(source).href, context);
+      } catch (thrown) {
+        return resolveTo(findLeniently(specifier, parent, thrown));
+      }
     },
     load(url, context, next) {
       const path = url.startsWith('file:') ? fileURLToPath(url) : '';
@@ -82,27 +70,3 @@ export function createHooks(entryUrl, provide, onLoad) {
     },
   };
 }
-
-/** The hooks, if Node.js has loaded this module in its thread for hooks. It calls the three functions below. */
-let hooks;
-
-/** The main thread provides the sources, so that `import` and `require` share one compiler. */
-export function initialize({ entryUrl, port }) {
-  const waiting = new Map();
-  let requests = 0;
-  port.on('message', ({ id, loaded, thrown }) => {
-    if (loaded === undefined) waiting.get(id).reject(thrown);
-    else waiting.get(id).resolve(loaded);
-    waiting.delete(id);
-  });
-  const askMainThread = (url) =>
-    new Promise((resolve, reject) => {
-      requests += 1;
-      waiting.set(requests, { resolve, reject });
-      port.postMessage({ id: requests, url });
-    });
-  hooks = createHooks(entryUrl, askMainThread, (path) => port.postMessage({ path }));
-}
-
-export const resolve = (specifier, context, next) => hooks.resolve(specifier, context, next);
-export const load = (url, context, next) => hooks.load(url, context, next);

@@ -3,68 +3,49 @@
  * file, and TypeScript. `require` and `import` share one instance of each module.
  */
 import { readFileSync } from 'node:fs';
-import Module, { createRequire, isBuiltin } from 'node:module';
+import Module, { createRequire } from 'node:module';
 import { dirname, isAbsolute } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { compileFunction, constants } from 'node:vm';
-import { MessageChannel, receiveMessageOnPort } from 'node:worker_threads';
 import { Compiler } from './compiler.mjs';
 import { bridgeKey, hasModuleSyntax, writeDasModule, writeWrapper } from './formats.mjs';
 import { createHooks, dasUrl, findSource, isTypeScript } from './hooks.mjs';
 import { loadLibrary } from './libraries.mjs';
-import { runWithoutHooks } from './single-file.mjs';
-
-/** Some releases of earlier versions have `registerHooks` too, but it changes how they load imported CommonJS modules. */
-const needsHookThread = Number.parseInt(process.versions.node, 10) < 26;
 
 export class Loader {
   #compiler;
-  #hasHooks = false;
   #listeners = [];
   /** The files that `import` has loaded. */
   #imported = new Set();
-  /** Handles the messages that the thread of the hooks has already sent. */
-  #drainHooks = () => undefined;
 
   /** `entry`: the `path` and the `text` of the entry file, and the folder `root` above which no tsconfig.json belongs to the job. */
-  constructor(entry, das, { channel, linking }) {
+  constructor(entry, das, channel) {
     this.entry = entry;
     this.entryUrl = pathToFileURL(entry.path).href;
     this.das = das;
     this.channel = channel;
-    this.linking = linking;
     this.require = createRequire(entry.path);
     const value = { das, listeners: this.#listeners, require: this.require };
     Object.defineProperty(process, Symbol.for(bridgeKey), { value });
     this.#extendRequire();
+    const provide = (url) => ({ format: 'module', source: this.#writeModule(url), shortCircuit: true });
+    Module.registerHooks(createHooks(this.entryUrl, provide, (path) => void this.#imported.add(path)));
   }
 
   /** Runs the entry file, and returns its exports. @throws errors of the script. */
-  async loadEntry(isSingleFile) {
+  async loadEntry() {
     const { path } = this.entry;
     const { code, isModule } = this.#read(path);
-    const mayAvoidHooks = isSingleFile && needsHookThread && !isTypeScript(path);
-    const running = mayAvoidHooks ? runWithoutHooks(this, code, isModule) : undefined;
-    if (running !== undefined) return running;
-    this.#startHooks();
     if (isModule) return this.import(this.entryUrl);
-    const entry = this.createEntryModule();
+    const entry = Object.assign(new Module(path), { filename: path, paths: Module._nodeModulePaths(dirname(path)) });
+    this.require.cache[path] = entry;
     entry._compile(code, path, 'commonjs');
     entry.loaded = true;
     return entry.exports;
   }
 
-  /** Returns the object `module` for a CommonJS entry file. */
-  createEntryModule() {
-    const { path } = this.entry;
-    const entry = Object.assign(new Module(path), { filename: path, paths: Module._nodeModulePaths(dirname(path)) });
-    this.require.cache[path] = entry;
-    return entry;
-  }
-
   /** Like `import()` in the entry file. */
   import(specifier, attributes = {}) {
-    if (!isBuiltin(specifier)) this.#startHooks();
     const options = { filename: this.entry.path, importModuleDynamically: constants.USE_MAIN_CONTEXT_DEFAULT_LOADER };
     return compileFunction('return import(name, more)', ['name', 'more'], options)(specifier, { with: attributes });
   }
@@ -81,7 +62,6 @@ export class Loader {
 
   /** Returns the paths of the loaded modules, without the entry file, whose text was submitted. */
   listLoaded() {
-    this.#drainHooks();
     return [...new Set([...this.#imported, ...Object.keys(this.require.cache)])].filter(
       (path) => path !== this.entry.path,
     );
@@ -93,11 +73,11 @@ export class Loader {
   }
 
   /** Returns a file as JavaScript, with its format. */
-  #read(path, prefersCommonJs = false) {
+  #read(path) {
     const readText = (file) => (file === this.entry.path ? this.entry.text : undefined);
     if (isTypeScript(path)) {
       this.#compiler ??= new Compiler(loadLibrary(this.channel, 'typescript'), this.entry.root, readText);
-      return this.#compiler.compile(path, prefersCommonJs);
+      return this.#compiler.compile(path);
     }
     const code = readText(path) ?? readFileSync(path, 'utf8');
     return { code, isModule: path.endsWith('.mjs') || (!path.endsWith('.cjs') && hasModuleSyntax(code)) };
@@ -105,11 +85,7 @@ export class Loader {
 
   #extendRequire() {
     const { _load: load, _resolveFilename: resolveFilename } = Module;
-    Module._load = (request, ...more) => {
-      if (request === 'das') return this.das;
-      if (!isBuiltin(request)) this.#startHooks();
-      return load.call(Module, request, ...more);
-    };
+    Module._load = (request, ...more) => (request === 'das' ? this.das : load.call(Module, request, ...more));
     Module._resolveFilename = (request, parent, ...more) => {
       const from = parent?.filename ?? undefined;
       const resolve = (name) => resolveFilename.call(Module, name, parent, ...more);
@@ -123,34 +99,9 @@ export class Loader {
     };
     for (const extension of ['.ts', '.tsx', '.cts', '.mts'])
       Module._extensions[extension] = (module, path) => {
-        // An ES module that `require` loads does not reach hooks in another thread, so it could not import TypeScript.
-        const { code, isModule } = this.#read(path, needsHookThread);
+        const { code, isModule } = this.#read(path);
         module._compile(code, path, isModule ? 'module' : 'commonjs');
       };
-  }
-
-  #startHooks() {
-    if (this.#hasHooks) return;
-    this.#hasHooks = true;
-    const provide = (url) => ({ format: 'module', source: this.#writeModule(url), shortCircuit: true });
-    const onLoad = (path) => void this.#imported.add(path);
-    if (!needsHookThread) return void Module.registerHooks(createHooks(this.entryUrl, provide, onLoad));
-    const { port1, port2: port } = new MessageChannel();
-    const handle = ({ id, url, path }) => {
-      if (path !== undefined) return onLoad(path);
-      try {
-        port1.postMessage({ id, loaded: provide(url) });
-      } catch (thrown) {
-        port1.postMessage({ id, thrown });
-      }
-    };
-    port1.on('message', handle).unref();
-    this.#drainHooks = () => {
-      for (let next; (next = receiveMessageOnPort(port1));) handle(next.message);
-    };
-    const source = `${this.linking.readSource('hooks')}\n//# sourceURL=das:hooks`;
-    const options = { data: { entryUrl: this.entryUrl, port }, transferList: [port] };
-    Module.register(`data:text/javascript,${encodeURIComponent(source)}`, options);
   }
 
   /** Returns the source of the ES module that `import` gets for a URL. */
@@ -158,8 +109,8 @@ export class Loader {
     if (url === dasUrl) return writeDasModule(this.das);
     const path = fileURLToPath(url);
     if (/\.(?:json|node)$/.test(path)) return writeWrapper(path);
-    const { code, isModule, wasModule } = this.#read(path);
-    return isModule ? code : writeWrapper(path, this.#listExports(path), wasModule);
+    const { code, isModule } = this.#read(path);
+    return isModule ? code : writeWrapper(path, this.#listExports(path));
   }
 
   /** Returns the named exports of a CommonJS module. Node.js finds them with the same library, but only in the file on disk. */

@@ -54,10 +54,9 @@ class NodeWorker {
   #context;
   #watchQuestions;
 
-  constructor(channel, state, linking) {
+  constructor(channel, state) {
     this.channel = channel;
     this.state = state;
-    this.linking = linking;
     this.#tracing = new ScriptTracing(state);
     this.#watchQuestions = serveQuestions(state);
   }
@@ -89,7 +88,7 @@ class NodeWorker {
       setPackageFolder(head.folder);
       this.#script = new Script(head, this.state, this.#sources);
       if (head.workspace !== undefined) process.chdir(head.workspace.folder);
-      await this.#script.load(head, { channel: this.channel, linking: this.linking });
+      await this.#script.load(head, this.channel);
       this.#context = new SavedContext();
       this.#left = this.#script.isPool ? undefined : this.#leftFiles.find();
       return null;
@@ -169,8 +168,8 @@ class NodeWorker {
   }
 }
 
-/** The entry point. Receives the executor's first frame, and the functions that link modules. */
-export async function start(_head, linking) {
+/** The entry point. */
+export async function start() {
   replacePrints();
   const state = new State();
   process.on('SIGTERM', () => state.cancel());
@@ -179,7 +178,7 @@ export async function start(_head, linking) {
   state.ending = new Ending(channel);
   channel.sendJson(messages.ready, { pid: process.pid, node: process.versions.node });
   try {
-    await new NodeWorker(channel, state, linking).serve();
+    await new NodeWorker(channel, state).serve();
   } catch (thrown) {
     if (thrown instanceof Closed) endGroup();
     process.stderr.write(`${thrown?.stack ?? thrown}\n`);

@@ -39,7 +39,7 @@ const globals = { path: '/das-globals.d.ts', text: 'interface Array<T> {} interf
 /** Returns a program, and a transformer for its imports. `readSource` returns a parsed file, or undefined if it does not exist. */
 export function createProgram(ts, path, projectOptions, readSource) {
   const { ES2015, ES2022 } = ts.ScriptTarget;
-  // Newer targets keep syntax that Node.js 20 lacks, such as decorators and `using`.
+  // Newer targets keep syntax that Node.js lacks, such as decorators.
   const target = Math.max(ES2015, Math.min(projectOptions.target ?? ES2022, ES2022));
   const moduleDetection = ts.ModuleDetectionKind.Legacy;
   const options = { ...projectOptions, ...fixedOptions, target, moduleDetection };

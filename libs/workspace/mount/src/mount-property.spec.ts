@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import type { Duplex } from 'node:stream';
 import { fileExtentBytes } from '@das/contracts/file-protocol';
 import { needs } from '@das/testing/run';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { MountBench, connect, python } from './testing/mount-bench.js';
 
 type Operation = readonly [name: string, path: string, other?: string, offset?: number, mode?: number];
@@ -86,7 +86,7 @@ it('operations in a mount and a replay that crashes equal those in a real folder
   const operations = listOperations([...frequent, ...frequent, ...frequent, 'symlink', 'link', 'label'], 20);
   const parts = fc.array(fc.tuple(operations, fc.option(fc.nat(30), { freq: 2 })), { minLength: 3, maxLength: 3 });
   let replayed = 0;
-  const property = fc.asyncProperty(parts, (all) =>
+  const property = fc.property(parts, (all) =>
     withFolders(async (copy, original) => {
       for (const [some, calls] of all) {
         const { results, changes } = await runPart(copy, some);
@@ -110,7 +110,7 @@ it('operations in a mount and a replay that crashes equal those in a real folder
 it('the second of two concurrent parts changes nothing, or has the effect of its calls after the first', async () => {
   const mounts = [await startMount(), await startMount()] as const;
   const outcomes = new Set<unknown>();
-  const property = fc.asyncProperty(listOperations(changing, 6), listOperations(changing, 6), (one, other) =>
+  const property = fc.property(listOperations(changing, 6), listOperations(changing, 6), (one, other) =>
     withFolders(async (copy, original) => {
       const first = await mounts[0](copy, one);
       const second = await mounts[1](copy, other);

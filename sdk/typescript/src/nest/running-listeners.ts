@@ -18,9 +18,13 @@ export class RunningListeners implements OnModuleDestroy {
   readonly #log = new Logger('OnJobEnded');
   readonly #listeners: RunningListener[] = [];
 
-  /** Nest destroys modules in the order of their distance from the root module, and has no earlier hook. It sorts them after this call. */
+  /** Nest destroys modules by their priority and their distance from the root module, and has no earlier hook. It sorts them after this call. */
   constructor(@Inject(ModulesContainer) modules: ModulesContainer) {
-    for (const module of modules.values()) if (module.providers.has(RunningListeners)) module.distance = -1;
+    for (const module of modules.values().filter(({ providers }) => providers.has(RunningListeners))) {
+      module.distance = -1;
+      // Nest would raise the priority, because a global module depends on this one.
+      Object.defineProperty(module, 'hooksPriority', { get: () => -1, set: () => undefined });
+    }
   }
 
   add(listener: RunningListener): void {

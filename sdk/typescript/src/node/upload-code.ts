@@ -28,7 +28,7 @@ export async function storeObjects(
 export async function readIntoBlob(chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): Promise<Blob> {
   const parts: Blob[] = [];
   for await (const chunk of chunks) {
-    parts.push(new Blob([chunk]));
+    parts.push(new Blob([chunk as Uint8Array<ArrayBuffer>]));
     await yieldIfDue();
   }
   return new Blob(parts);

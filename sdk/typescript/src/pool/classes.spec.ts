@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { runInNewContext } from 'node:vm';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Fail, isFinal } from '../fail.js';
 import { registerClass } from './classes.js';
 import { toPlainJson } from './job-values.js';
@@ -236,10 +236,10 @@ describe('a generated hostile result', () => {
   const prototypes = [Object, Array, Error, Function, Author, Secret].map((type) => type.prototype as object);
   const describePrototypes = () => prototypes.map((one) => [Object.getPrototypeOf(one), Reflect.ownKeys(one)]);
 
-  it('runs no code of a class, creates no unknown instance, and changes no prototype', () => {
+  it('runs no code of a class, creates no unknown instance, and changes no prototype', async () => {
     const before = describePrototypes();
     ran.length = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(entry, { minLength: 6, maxLength: 6 }), (entries) => {
         let value: unknown;
         try {

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { deserialize, serialize } from 'node:v8';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { limits } from '@das/contracts';
 import { registerClass } from './classes.js';
 import { encodeItem, storeItems } from './job-items.js';
@@ -45,7 +45,7 @@ describe('an item or a result of `Pool.submit`', () => {
     const key = fc.oneof(fc.constantFrom('$value', '$error', 'text', 'toJSON'), fc.string({ maxLength: 3 }));
     const any = fc.anything({ ...Object.fromEntries(kinds.map((kind) => [`with${kind}`, true])), key });
     await fc.assert(
-      fc.asyncProperty(any, async (value) => {
+      fc.property(any, async (value) => {
         expect(deserialize(serialize(await sendAndReturn(value)))).toStrictEqual(
           deserialize(serialize(copyAsCall(value))),
         );

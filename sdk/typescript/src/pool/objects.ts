@@ -5,10 +5,11 @@ import { api } from '@das/contracts';
 
 /** Stores bytes unless the cluster has them, and returns their digest. @throws ProblemError, NoClusterError. */
 export async function storeObject(client: ClusterClient, bytes: Uint8Array, signal: AbortSignal): Promise<string> {
+  const content = bytes as Uint8Array<ArrayBuffer>;
   // Unlike `createHash`, this does not block the event loop of a web server.
-  const sha256 = Buffer.from(await subtle.digest('SHA-256', bytes)).toString('hex');
+  const sha256 = Buffer.from(await subtle.digest('SHA-256', content)).toString('hex');
   if (await isMissing(client, sha256, signal))
-    await client.call(api.putObject, { sha256 }, { upload: new Blob([bytes]), signal });
+    await client.call(api.putObject, { sha256 }, { upload: new Blob([content]), signal });
   return sha256;
 }
 

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { maskSecrets, restoreSecrets, selectSecrets } from './secrets.js';
 import { decodeThrown, encodeThrown } from './values.js';
 
@@ -31,9 +31,9 @@ it.each([
   expect(decodeThrown(maskSecrets(encodeThrown(password), { URL }).value)).toBe('********'),
 );
 
-it('restores every value exactly, also if secrets overlap', () => {
+it('restores every value exactly, also if secrets overlap', async () => {
   const text = fc.string({ unit: fc.constantFrom('a', 'b', '"', '*', 'ä', '\n'), maxLength: 30, size: 'max' });
-  fc.assert(
+  await fc.assert(
     fc.property(text, text, fc.array(fc.nat(2)), text, (A, B, order, other) => {
       const joined = order.map((at) => [A, B, other][at]).join('');
       const encoded = encodeThrown([joined, Buffer.from(joined)]);

@@ -1,5 +1,5 @@
 import { deserialize, serialize } from 'node:v8';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decodeThrown, decodeValue, encodeThrown, encodeValue } from './values.js';
 import { loadValue, storeValue } from './wire.js';
 
@@ -7,7 +7,7 @@ const copy = <T>(value: T): T => decodeValue(encodeValue(value, 'result'), 'resu
 const decodeText = (text: string): unknown => decodeValue({ text, bytes: Buffer.alloc(8) }, 'result');
 
 describe('a value of a pool', () => {
-  it('arrives as after the structured clone algorithm', () => {
+  it('arrives as after the structured clone algorithm', async () => {
     const kinds = { withBigInt: true, withBoxedValues: true, withDate: true, withMap: true, withSet: true };
     const more = {
       withTypedArray: true,
@@ -18,7 +18,7 @@ describe('a value of a pool', () => {
     const key = fc.string().filter((text) => text !== '__proto__');
     // `structuredClone` creates its objects outside the context of the test, so both values are serialized before the comparison.
     const normalize = (value: unknown): unknown => deserialize(serialize(value));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.anything({ ...kinds, ...more, key }), (value) => {
         expect(normalize(copy(value))).toEqual(normalize(structuredClone(value)));
       }),

@@ -2,10 +2,8 @@ import { checkNatsVersion } from '../../output/cluster/nats-advisory.js';
 import { checkNodeVersion } from './doctor-versions.js';
 
 it.each([
-  ['20.9.0', '2026-01-01', 'fault'],
-  ['20.19.0', '2026-01-01', 'ok'],
-  ['20.19.0', '2026-05-01', 'warning'],
-  ['23.1.0', '2026-05-01', 'warning'],
+  ['26.1.0', '2029-04-30', 'ok'],
+  ['26.1.0', '2029-05-01', 'warning'],
   ['30.0.0', '2030-05-01', 'ok'],
 ])('rates Node.js %s on %s as %s', (version, day, level) => {
   expect(checkNodeVersion(version, Date.parse(day)).level).toBe(level);

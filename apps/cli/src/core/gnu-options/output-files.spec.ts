@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { formatJoblogLine, joblogHeader, listLoggedRanges, nameResultFiles, nameResultFolder } from './output-files.js';
 import { createTagger } from './tag-lines.js';
 

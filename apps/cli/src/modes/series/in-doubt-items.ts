@@ -1,7 +1,6 @@
 /* Finds the files because of which the items of an ended job have failed without a run (ADR 26). */
 import { type ClusterClient, readWithFailover } from '@das/api-client';
 import { type JobView, type SeriesJob, api, inDoubtFailure, splitPages, toItemRanges } from '@das/contracts';
-import { groupBy } from '@das/kernel';
 import { type ManifestFolder, type WorkspaceManifest, NamedFiles, readInputStamp } from '@das/local-workspaces';
 import { findJob } from './abandoned-jobs.js';
 import { readItems } from './result-times.js';
@@ -75,7 +74,7 @@ async function readRecords(context: InDoubtContext, job: JobView): Promise<Recor
   for (const id of new Set([job.id, ...context.earlier.map((one) => one.job)])) {
     const workspace = (await findJob(context, id))?.workspace;
     const intents = workspace === undefined ? [] : await context.manifests.getIntents(workspace).readAll();
-    for (const { inputs } of intents) records.push(...groupBy(inputs, ([item]) => item).values());
+    for (const { inputs } of intents) records.push(...Map.groupBy(inputs, ([item]) => item).values());
   }
   return records;
 }

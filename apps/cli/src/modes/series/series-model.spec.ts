@@ -12,7 +12,7 @@ import {
   compareEnvironments,
 } from '@das/local-workspaces';
 import { type EarlierFacts, SeriesMatch, decideSearch, isConflictingJob } from '@das/store-core';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { findInterruptions } from './interruptions.js';
 
 interface Job extends Member {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { readValuePage } from './value-pages.js';
 
 /** Returns a reader that divides a text into pages of `size` bytes. */
@@ -20,7 +20,7 @@ const mib = 2 ** 20;
 
 it('returns each value once, wherever the pages of bytes end', () =>
   fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.json({ stringUnit: 'grapheme' })),
       fc.integer({ min: 1, max: 200 }),
       fc.boolean(),

@@ -1,5 +1,5 @@
 import { limits } from '@das/contracts';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type Block, BlockBuilder } from '../block-builder.js';
 import { BlockCutter, type LineKind } from './blocks.js';
 import { catchFault } from '../../testing/catch-fault.js';

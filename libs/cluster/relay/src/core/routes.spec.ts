@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type Route, chooseNeighbour, hopsMax, parseRouteLine } from './routes.js';
 
 const createRoute = (hops: number): string[] => Array.from({ length: hops }, (_, index) => `r${index}`);
@@ -75,7 +75,7 @@ describe('routes in random graphs with failures', () => {
   const failure = fc.record({ node, other: fc.option(node), after: fc.nat(60) });
   const picks = fc.array(fc.nat(100), { minLength: 1, maxLength: 30 });
 
-  it('are the shortest ones, and none survives the loss of the broker', () => {
+  it('are the shortest ones, and none survives the loss of the broker', async () => {
     const property = fc.property(edges, fc.array(failure, { maxLength: 4 }), picks, (pairs, failures, order) => {
       let links: Link[] = pairs.flatMap(([from, to, isMutual]) => [
         { from, to, route: null },
@@ -93,6 +93,6 @@ describe('routes in random graphs with failures', () => {
       expect(deliver(links, false, order)).toBe(true);
       expect(nodes.filter((one) => getRoute(one, links, false))).toEqual([]);
     });
-    fc.assert(property, { numRuns: 200 });
+    await fc.assert(property, { numRuns: 200 });
   });
 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { formatRanges, includesItem, listRangeItems, mergeRanges, subtractRanges, toItemRanges } from './ranges.js';
 
 const range = fc.tuple(fc.nat(20), fc.nat(5)).map(([from, more]) => ({ from, to: from + more + 1 }));

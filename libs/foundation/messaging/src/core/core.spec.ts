@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { planRetry, pauseFirstMs, pauseMaxMs } from './retry.js';
 import { SenderSequences } from './sender-sequences.js';
 import { matchesSubject } from './subjects.js';

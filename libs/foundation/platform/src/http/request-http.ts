@@ -110,8 +110,8 @@ async function encodeBody({ body, ...options }: HttpOptions): Promise<EncodedOpt
   const encoded = new Response(body);
   const headers = { ...Object.fromEntries(encoded.headers), ...options.headers };
   const parts: Blob[] = [];
-  const chunks: Uint8Array[] = [];
-  for await (const chunk of encoded.body as AsyncIterable<Uint8Array>) {
+  const chunks: Uint8Array<ArrayBuffer>[] = [];
+  for await (const chunk of encoded.body as AsyncIterable<Uint8Array<ArrayBuffer>>) {
     chunks.push(chunk);
     if (chunk.length < largeChunkBytes) continue;
     parts.push(new Blob(chunks.splice(0)));

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { tryOr } from '@das/kernel';
 
-/** Returns the number of cores that this process can keep busy. Node.js 20 ignores the CPU quota of a container or a service. */
+/** Returns the number of cores that this process can keep busy. Node.js rounds a quota down, and reads only that of its own group. */
 export const countCores = (): number => Math.min(availableParallelism(), Math.ceil(readCpuQuota(readOrEmpty)));
 
 /** Returns the lowest quota of this process's control group and of the groups above it (cores), or Infinity. */

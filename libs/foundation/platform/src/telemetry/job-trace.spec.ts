@@ -1,5 +1,5 @@
 import type { PartId, JobId } from '@das/kernel';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { createAttemptTraceparent, isSampledPart, createJobTraceparent } from './job-trace.js';
 
 const isSampled = (from: number, to: number): boolean => isSampledPart({ kind: 'map', from, to });

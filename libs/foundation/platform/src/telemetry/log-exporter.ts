@@ -1,5 +1,5 @@
 import { context } from '@opentelemetry/api';
-import { SeverityNumber } from '@opentelemetry/api-logs';
+import { SeverityNumber } from '@opentelemetry/api';
 import type { LogFields, LogLevel } from '../logging.js';
 import type { ServiceIdentity } from '../service-identity.js';
 import { exportLogs } from './sdk.js';

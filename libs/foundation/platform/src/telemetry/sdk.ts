@@ -1,6 +1,17 @@
-import { type Meter, type ProxyTracerProvider, type Span, type Tracer, diag, metrics, trace } from '@opentelemetry/api';
-import { type Logger, logs } from '@opentelemetry/api-logs';
-import { NodeSDK, type NodeSDKConfiguration, resources, tracing } from '@opentelemetry/sdk-node';
+import {
+  type Logger,
+  type Meter,
+  type ProxyTracerProvider,
+  type Span,
+  type Tracer,
+  diag,
+  logs,
+  metrics,
+  trace,
+} from '@opentelemetry/api';
+import { envDetector, resourceFromAttributes } from '@opentelemetry/resources';
+import { NodeSDK, type NodeSDKConfiguration } from '@opentelemetry/sdk-node';
+import { RandomIdGenerator, type ReadableSpan, type TracerProvider } from '@opentelemetry/sdk-trace';
 import { setTimeout as wait } from 'node:timers/promises';
 import type { ServiceIdentity } from '../service-identity.js';
 
@@ -25,13 +36,13 @@ export interface SpanExport extends Export {
 export function exportSpans(identity: ServiceIdentity, createSpanId?: () => string | undefined): SpanExport {
   // A killed node loses the spans that it has not sent, and the SDK would keep them for 5 s.
   process.env['OTEL_BSP_SCHEDULE_DELAY'] ||= '1000';
-  const random = new tracing.RandomIdGenerator();
+  const random = new RandomIdGenerator();
   const idGenerator = {
     generateTraceId: () => random.generateTraceId(),
     generateSpanId: () => createSpanId?.() ?? random.generateSpanId(),
   };
   const sdk = startSdk(identity, { idGenerator, metricReaders: [], logRecordProcessors: [] });
-  const provider = (trace.getTracerProvider() as ProxyTracerProvider).getDelegate() as tracing.BasicTracerProvider;
+  const provider = (trace.getTracerProvider() as ProxyTracerProvider).getDelegate() as TracerProvider;
   releaseGlobals();
   return { ...sdk, tracer: provider.getTracer(scope), flush: () => provider.forceFlush() };
 }
@@ -41,7 +52,7 @@ export function exportSpans(identity: ServiceIdentity, createSpanId?: () => stri
  * for this, so the function changes the public fields that the exporters read.
  */
 export function reassignSpan(span: Span, identity: ServiceIdentity, { isRoot }: { readonly isRoot: boolean }): void {
-  const { resource } = span as Partial<tracing.ReadableSpan>;
+  const { resource } = span as Partial<ReadableSpan>;
   Object.assign(
     span,
     { resource: resource?.merge(createResource(identity)) },
@@ -50,7 +61,7 @@ export function reassignSpan(span: Span, identity: ServiceIdentity, { isRoot }: 
 }
 
 const createResource = ({ node, service }: ServiceIdentity) =>
-  resources.resourceFromAttributes({
+  resourceFromAttributes({
     'service.name': service,
     'service.namespace': scope,
     'service.instance.id': `${node}/${service}`,
@@ -83,7 +94,7 @@ function startSdk(identity: ServiceIdentity, options: Partial<NodeSDKConfigurati
     serviceName: identity.service,
     resource: createResource(identity),
     // The default detectors add a dozen attributes of the process, which Zipkin's format repeats in each span.
-    ...(process.env['OTEL_NODE_RESOURCE_DETECTORS'] ? {} : { resourceDetectors: [resources.envDetector] }),
+    ...(process.env['OTEL_NODE_RESOURCE_DETECTORS'] ? {} : { resourceDetectors: [envDetector] }),
     // A process has only one context manager. The SDK accepts `null` for this case, although its types do not.
     ...(isFirst ? {} : { contextManager: null as never }),
     // The bus and the API pass `traceparent` themselves.

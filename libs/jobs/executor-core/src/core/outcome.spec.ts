@@ -8,7 +8,7 @@ import {
   formatPartId,
   limits,
 } from '@das/contracts';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parseJobId, parseNodeId } from '@das/kernel';
 import {
   type PartOutcome,
@@ -60,8 +60,8 @@ const story = fc
   }));
 
 describe('the outcome of a part', () => {
-  it('covers each item exactly once, for all combinations of received, failed and crashed items', () => {
-    fc.assert(
+  it('covers each item exactly once, for all combinations of received, failed and crashed items', async () => {
+    await fc.assert(
       fc.property(
         story,
         fc.boolean(),

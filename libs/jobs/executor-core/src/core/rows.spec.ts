@@ -1,5 +1,5 @@
 import { limits } from '@das/contracts';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type FilledRow, MapRows, PairRows, StepRows, countFittingRows, rowBytes, rowsPerMessageMax } from './rows.js';
 
 const bytes = (length: number, fill = 1): Uint8Array => new Uint8Array(length).fill(fill);
@@ -43,11 +43,11 @@ describe('the rows of a map part', () => {
     ]);
   });
 
-  it('contain all bytes in order, and never exceed a page', () => {
+  it('contain all bytes in order, and never exceed a page', async () => {
     const story = fc.array(fc.oneof(fc.constant('fail' as const), fc.integer({ min: 1, max: 3 * rowBytes })), {
       maxLength: 12,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(story, (events) => {
         const rows = new MapRows(0);
         let total = 0;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   type SpoolEffect,
   type SpoolEvent,
@@ -158,9 +158,9 @@ describe('the spool', () => {
     expect(() => stepSpool(empty, { kind: 'other' } as never, 0)).toThrow('unexpected kind');
   });
 
-  it('stays within its limits and leaves no file, for any order of events', () => {
+  it('stays within its limits and leaves no file, for any order of events', async () => {
     const step = fc.record({ pick: fc.nat(), what: fc.nat({ max: 3 }), bytes: fc.integer({ min: 1, max: 120 }) });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const model = new SpoolModel();
         for (const each of steps) model.happens(each);

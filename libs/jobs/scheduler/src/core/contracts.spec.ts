@@ -1,7 +1,7 @@
 // @tier ci
 import { advanceJob, assignParts, formatPartId, jobEventSchema, limits, savePlan, stopAttempts } from '@das/contracts';
 import { type NodeId, parseNodeId } from '@das/kernel';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { checkState, createJobRecord, createHeartbeat, noFunctions, openPart } from '../testing/assigner.scenario.js';
 import { hasWork } from './assigner/conditions/ready-jobs.js';
 import { defaultAssignerConfig } from './assigner/config.js';

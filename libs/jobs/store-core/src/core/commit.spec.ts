@@ -1,6 +1,6 @@
 import { type CommitRequest, type NewPart, parsePartId, formatPartId } from '@das/contracts';
 import { type PartId, parseJobId, parseNodeId } from '@das/kernel';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decideCommit } from './commit.js';
 import { type JobFacts, type StoredPart, isPartOpen } from './parts.js';
 import { decideSave } from './save-plan.js';
@@ -174,7 +174,7 @@ function finish(table: Table, bad: ReadonlySet<number>): void {
 }
 
 describe('the rules of commits', () => {
-  it('partition the items and give each item exactly one final state, for requests in any order', () => {
+  it('partition the items and give each item exactly one final state, for requests in any order', async () => {
     const property = fc.property(
       fc.array(command, { maxLength: 60 }),
       fc.uniqueArray(fc.nat(items - 1), { maxLength: 4 }),
@@ -197,7 +197,7 @@ describe('the rules of commits', () => {
         expect(table.live.some(({ state }) => state === 'live')).toBe(false);
       },
     );
-    fc.assert(property, { numRuns: 200 });
+    await fc.assert(property, { numRuns: 200 });
   });
 
   it('retry a failed item, unless its script has asked for no retry', () => {
@@ -250,8 +250,8 @@ describe('the rules of commits', () => {
 });
 
 describe('part ids', () => {
-  it('describe their part, and no other text is parsed as a part ID', () => {
-    fc.assert(
+  it('describe their part, and no other text is parsed as a part ID', async () => {
+    await fc.assert(
       fc.property(
         fc.constantFrom('split', 'map', 'reduce', 'gather', 'main'),
         fc.maxSafeNat(),

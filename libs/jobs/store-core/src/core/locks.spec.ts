@@ -43,8 +43,8 @@ const step = fc.record({
 const holders = [anna, { kind: 'client', token: 'bert' } as const, attempt(1), attempt(2)];
 
 describe('a lock', () => {
-  it('never has two holders at the same time, and never uses a fence twice, for requests in any order', () => {
-    fc.assert(
+  it('never has two holders at the same time, and never uses a fence twice, for requests in any order', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         let stored: StoredLock | undefined = undefined;
         let floor: number = 0;

@@ -40,7 +40,7 @@ describe('checkHome', () => {
     writeFileSync(file, '');
     const create = () => createHome(join(file, '.das'));
     expect(create).toThrow(HomeAccessError);
-    expect(create).toThrow(/cannot use the folder .*\/file\/\.das: .*ENOTDIR/);
+    expect(create).toThrow(/cannot use the folder .*\/file\/\.das: .*EEXIST/);
   });
 
   it('reports a folder of /proc, where nothing can be created', () =>

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { planRestart, healthyAfterMs, restartPauseMaxMs } from './backoff.js';
 
 const pauses = (runTimes: readonly number[]): number[] => {

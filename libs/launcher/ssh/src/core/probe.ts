@@ -35,7 +35,7 @@ export function planPreparation(hello: string, { login, slots }: Target, ownArch
     new Obstacle(
       'unfit',
       `it lacks a recent ${uploads.map((runtime) => runtimes[runtime]).join(' and ')}, and ${reason}`,
-      "install Node.js 20.19 and Python 3.9 or newer in a FOLDER there, and set DAS_SSH_SETUP='PATH=FOLDER/bin:$PATH'",
+      "install Node.js 26 and Python 3.9 or newer in a FOLDER there, and set DAS_SSH_SETUP='PATH=FOLDER/bin:$PATH'",
     );
   const difference = `its processor is ${architecture}, but this machine has ${ownArchitecture}`;
   const isAlike = architecture === ownArchitecture;

@@ -13,11 +13,10 @@ const lineCharsMax = 2_000;
 /** The variables of scripts/boot.sh that come from the caller. */
 export type BootVariables = Readonly<Record<'NODE' | 'FOLDER' | 'SETUP', string>>;
 
-/** Returns the oldest supported Node.js as a number: 20019. */
+/** Returns the oldest supported major version of Node.js. */
 function readNodeMinimum(): string {
   const { engines } = JSON.parse(readFileSync(locateFile('package.json'), 'utf8')) as { engines: { node: string } };
-  const [major = 0, minor = 0] = engines.node.match(/\d+/g)!.map(Number);
-  return String(major * 1_000 + minor);
+  return engines.node.replace('>=', '');
 }
 
 /** Requests to scripts/boot.sh on a host, one at a time. All of them throw an Obstacle. Nothing that the host sends is trusted. */

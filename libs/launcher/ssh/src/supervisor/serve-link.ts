@@ -38,7 +38,7 @@ export class LinkServer {
   ) {
     const server = createServer(sessionOptions).on('sessionError', () => undefined);
     server.on('session', (session) => link.widenWindow((this.#session = session)));
-    server.on('stream', (stream, headers) => {
+    server.on('stream', (stream: ServerHttp2Stream, headers) => {
       stream.on('error', () => undefined);
       this.#serve(stream, headers[':path'] ?? '').catch(() => stream.destroy());
     });

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { createRenderer } from './render.js';
 import { compileShell, findShellFields } from './shell-template.js';
 
@@ -82,18 +82,18 @@ describe('shell text with placeholders', () => {
 
   it.each(['dash', 'bash'] as const)(
     'gives the item to %s as one unchanged word, and never runs it',
-    (shell) => {
+    async (shell) => {
       const property = fc.property(createTemplates(shell), items, (source, item) => {
         // bash 5.2 loses a semicolon after a here-document in $(…). So the template must first work with a fixed word.
         fc.pre(run(shell, source.replaceAll('{}', 'word'), '').stdout === '<word>');
         expect(run(shell, source, item)).toEqual({ stdout: `<${item}>`, stderr: '', hasRun: false });
       });
-      fc.assert(property, { numRuns: 150, maxSkipsPerRun: 1 });
+      await fc.assert(property, { numRuns: 150, maxSkipsPerRun: 1 });
     },
     120_000,
   );
 
-  it('is shown as a text that does the same', () => {
+  it('is shown as a text that does the same', async () => {
     const property = fc.property(createTemplates('bash'), items, (source, item) => {
       fc.pre(run('bash', source.replaceAll('{}', 'word'), '').stdout === '<word>');
       const text = createRenderer({ run: 'shell', text: source, values }).render({ values: [item], run: {} });
@@ -101,7 +101,7 @@ describe('shell text with placeholders', () => {
       expect(stdout).toBe(`<${item}>`);
       expect(existsSync(join(folder, 'ran'))).toBe(false);
     });
-    fc.assert(property, { numRuns: 100, maxSkipsPerRun: 1 });
+    await fc.assert(property, { numRuns: 100, maxSkipsPerRun: 1 });
   });
 
   it.each([

@@ -1,6 +1,5 @@
 // @tier release
 import process from 'node:process';
-import { needs } from '@das/testing/run';
 import { benchHarness } from '../testing/bench-harness.js';
 import { createBundle } from '../testing/bundle.js';
 import { useWorkers } from '../testing/runtime-harness.js';
@@ -28,10 +27,8 @@ export function fail(): never {
   'broken/a.ts': 'export {};',
 };
 
-describe.each(['this', 'the newest'])('a JavaScript script with %s Node.js', (version) => {
-  if (version !== 'this') needs('nodejs-newest');
-  const node = version === 'this' ? process.execPath : (process.env['DAS_TEST_NODEJS_NEWEST'] ?? '');
-  const { load } = useWorkers(() => benchHarness({ runtime: new NodeRuntime(node) }));
+describe('a JavaScript script', () => {
+  const { load } = useWorkers(() => benchHarness({ runtime: new NodeRuntime(process.execPath) }));
   let folder: string;
   beforeAll(async () => {
     folder = await createBundle(files);

@@ -40,7 +40,6 @@ const modules = [
   'records',
   'retrying',
   'script',
-  'single-file',
   'sources',
   'splitting',
   'spill',

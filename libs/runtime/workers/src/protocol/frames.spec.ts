@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { locateFile } from '@das/kernel/installation';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { executorLetters } from './executor-messages.js';
 import { FrameReader, createFrame, createJsonFrame, createNumberedFrame, splitHead } from './frames.js';
 import { bytesMaxByLetter, frameBytesMax, workerMessages } from './worker-messages.js';
@@ -13,9 +13,9 @@ const framesIn = (reader: FrameReader): Array<[string, string]> => {
 };
 
 describe('frames', () => {
-  it('are received unchanged, independently of the chunks', () => {
+  it('are received unchanged, independently of the chunks', async () => {
     const sent = fc.array(fc.tuple(fc.constantFrom('O', 'X', 'F'), fc.string({ maxLength: 40 })), { maxLength: 8 });
-    fc.assert(
+    await fc.assert(
       fc.property(sent, fc.integer({ min: 1, max: 60 }), (frames, size) => {
         const stream = Buffer.concat(frames.flatMap(([type, text]) => createFrame(type, Buffer.from(text))));
         const reader = new FrameReader(bytesMaxByLetter);

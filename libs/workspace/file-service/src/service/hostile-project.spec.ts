@@ -1,6 +1,6 @@
 // @tier ci
 import { rmSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ItemPaths } from '@das/path-rules';
 import { ServedHome } from '../testing/served-home.js';
 
@@ -71,12 +71,8 @@ it('no name or link inside the project changes what is granted outside it', asyn
     );
   }
 
-  const property = fc.asyncProperty(
-    command,
-    fc.array(fc.tuple(name, entry), { minLength: 4 }),
-    async (words, entries) => {
-      expect(await listZones(words.join(' '), entries)).toEqual(await listZones(words.join(' '), []));
-    },
-  );
+  const property = fc.property(command, fc.array(fc.tuple(name, entry), { minLength: 4 }), async (words, entries) => {
+    expect(await listZones(words.join(' '), entries)).toEqual(await listZones(words.join(' '), []));
+  });
   await fc.assert(property, { numRuns: 60 });
 });

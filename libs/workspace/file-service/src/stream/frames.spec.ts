@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { FrameError, FrameReader, heartbeat, encodeFrame, headBytesMax } from './frames.js';
 
 function readAll(chunks: readonly Uint8Array[]): unknown[] {
@@ -16,7 +16,7 @@ function toFrame(head: string, body = ''): Buffer {
   return Buffer.concat([lengths, Buffer.from(head + body)]);
 }
 
-it('reads what was written, however the bytes are cut', () => {
+it('reads what was written, however the bytes are cut', async () => {
   const content = fc.uint8Array().map((bytes) => Buffer.from(bytes));
   const message = fc.record({ content, path: fc.constant('/\udcff'), extents: fc.array(fc.record({ content })) });
   const property = fc.property(fc.array(message), fc.integer({ min: 1, max: 50 }), (messages, size) => {
@@ -26,7 +26,7 @@ it('reads what was written, however the bytes are cut', () => {
     );
     expect(readAll(chunks)).toEqual(messages);
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 it.each<[string, Uint8Array]>([

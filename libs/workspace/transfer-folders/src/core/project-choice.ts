@@ -1,5 +1,5 @@
 /* Chooses the entries of a project that a transfer folder gets although no command names them (ADR 30). */
-import { groupBy, contains, listAncestors } from '@das/kernel';
+import { contains, listAncestors } from '@das/kernel';
 
 /** An amount of files, folders and links. */
 export interface Size {
@@ -109,7 +109,7 @@ class Chooser {
       namesLeft -= all?.length ?? namesLeft;
       if (all === undefined) this.omissions.push({ path: folder, reason: 'large' });
       const others = (all ?? []).filter(({ path }) => !folders.includes(path));
-      for (const [pattern, entries] of groupBy(others, toPattern))
+      for (const [pattern, entries] of Map.groupBy(others, toPattern))
         listed.push({ whole: { path: `${folder}/${pattern}`, reason: 'large', isPattern: true }, entries });
     }
     listed.sort((one, other) => one.entries.length - other.entries.length);

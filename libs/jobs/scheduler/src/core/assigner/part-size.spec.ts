@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { updateItemCost, calculatePartItems, type CutInput } from './part-size.js';
 import { defaultAssignerConfig as config } from './config.js';
 
@@ -42,7 +42,7 @@ describe('calculatePartItems', () => {
     expect(calculatePartItems(input(overrides), config)).toBe(items);
   });
 
-  it('always takes between one and all of the remaining items', () => {
+  it('always takes between one and all of the remaining items', async () => {
     const inputs = fc.record({
       remaining: fc.integer({ min: 1, max: 1e9 }),
       slots: fc.integer({ min: 0, max: 10_000 }),
@@ -53,7 +53,7 @@ describe('calculatePartItems', () => {
       canStop: fc.boolean(),
       fixed: fc.option(fc.integer({ min: 1, max: 1e6 }), { nil: undefined }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(inputs, (some) => {
         const items = calculatePartItems(some, config);
         expect(Number.isInteger(items) && items >= 1 && items <= some.remaining).toBe(true);

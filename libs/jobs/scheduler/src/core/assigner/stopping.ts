@@ -1,5 +1,4 @@
 import { endlessGraceMs, stopGraceMs } from '@das/contracts';
-import { groupBy } from '@das/kernel';
 import { isHalted } from './failed-items.js';
 import type { NextStep } from './next-step.js';
 import type { AssignerState } from './state.js';
@@ -28,6 +27,6 @@ const listItemAttempts = ({ parts }: TrackedJob): LiveAttempt[] =>
   [...parts.values()].flatMap(({ kind, live }) => (kind === 'map' ? [...live.values()] : []));
 
 function requestStops({ outbox }: AssignerState, attempts: readonly LiveAttempt[], graceMs: number): void {
-  for (const [node, own] of groupBy(attempts, (live) => live.node))
+  for (const [node, own] of Map.groupBy(attempts, (live) => live.node))
     outbox.stops.push({ node, attempts: own.map(({ ref }) => ref), graceMs });
 }

@@ -1,11 +1,10 @@
 import { timelineLimits } from '@das/contracts';
-import { groupBy } from '@das/kernel';
 import type { UsedSlot } from './slot-attempts.js';
 
 /** Returns the number of different slots of each node. */
 export const countSlots = (used: readonly UsedSlot[]): ReadonlyMap<string, number> =>
   new Map(
-    [...groupBy(used, ({ node }) => node)].map(([node, own]) => [node, new Set(own.map(({ slot }) => slot)).size]),
+    [...Map.groupBy(used, ({ node }) => node)].map(([node, own]) => [node, new Set(own.map(({ slot }) => slot)).size]),
   );
 
 /**

@@ -1,5 +1,5 @@
 import { type AttemptOutcome, type PartKind, phaseIndex } from '@das/contracts';
-import { type NodeId, groupBy } from '@das/kernel';
+import { type NodeId } from '@das/kernel';
 import { type JobEnd, type StoredAttempt, type StoredPart, listAttempts, outrunReason } from '../parts.js';
 
 /** An ended attempt that used a slot. Times come from the clock of the store (ms). */
@@ -39,9 +39,9 @@ export function placeAttempts(attempts: readonly SlotAttempt[], known: readonly 
   const unplaced = attempts.filter(({ slot }) => slot === unknownSlot).sort((a, b) => a.from - b.from);
   if (unplaced.length === 0) return placed;
   const toNode = ({ node }: UsedSlot): NodeId => node;
-  const placedOn = groupBy(placed, toNode);
-  const knownOn = groupBy(known, toNode);
-  for (const [name, waiting] of groupBy(unplaced, toNode)) {
+  const placedOn = Map.groupBy(placed, toNode);
+  const knownOn = Map.groupBy(known, toNode);
+  for (const [name, waiting] of Map.groupBy(unplaced, toNode)) {
     const own = placedOn.get(name) ?? [];
     const slots = [...new Set([...own, ...(knownOn.get(name) ?? [])].map(({ slot }) => slot))].sort((a, b) => a - b);
     for (const attempt of waiting) {

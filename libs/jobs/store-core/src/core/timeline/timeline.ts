@@ -6,7 +6,7 @@ import {
   type readTimeline,
   phaseIndex,
 } from '@das/contracts';
-import { type NodeId, groupBy } from '@das/kernel';
+import { type NodeId } from '@das/kernel';
 import { type SlotAttempt, placeAttempts } from './slot-attempts.js';
 import { measureSlot } from './slot-use.js';
 
@@ -41,7 +41,7 @@ export function createTimeline(
 ): StoredTimeline {
   const attempts = placeAttempts(ended);
   const slots = listSlots(attempts);
-  const bySlot = groupBy(attempts, toSlotKey);
+  const bySlot = Map.groupBy(attempts, toSlotKey);
   const use = slots.map(([node, slot]) => {
     return measureSlot(bySlot.get(toSlotKey({ node, slot })) ?? [], times.startedAt, times.endedAt ?? times.now);
   });

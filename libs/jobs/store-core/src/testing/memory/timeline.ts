@@ -7,7 +7,6 @@ import {
   findBinStart,
 } from '../../core/timeline/bins.js';
 import { planLanes } from '../../core/timeline/lanes.js';
-import { groupBy } from '@das/kernel';
 import { type SlotAttempt, listSlotAttempts } from '../../core/timeline/slot-attempts.js';
 import { createTimeline, toSlotKey } from '../../core/timeline/timeline.js';
 import { type MemoryOperation, requireJob } from './data.js';
@@ -36,7 +35,7 @@ export const readTimeline: MemoryOperation<'readTimeline'> = (context, request) 
 
 function toCells(attempts: readonly SlotAttempt[], range: BinRange): Cell[] {
   const end = findBinStart(range, range.count);
-  return [...groupBy(attempts, (attempt) => `${toSlotKey(attempt)} ${findBin(range, attempt)}`).values()].flatMap(
+  return [...Map.groupBy(attempts, (attempt) => `${toSlotKey(attempt)} ${findBin(range, attempt)}`).values()].flatMap(
     (group) => {
       const [first] = group;
       if (first === undefined) return [];

@@ -1,6 +1,6 @@
 import { join, parse } from 'node:path';
 import { type FileEntry, type PathFacts, type TransferInput, transferInputsMax } from '@das/contracts/file-protocol';
-import { groupBy, getName, getParent, tryOr } from '@das/kernel';
+import { getName, getParent, tryOr } from '@das/kernel';
 import { isOwnerOnly } from '@das/private-files';
 import { isOfHost } from '@das/transfer-folders';
 import { type Inspector, isScratchFile } from '../inspector.js';
@@ -308,7 +308,7 @@ export class InputSet {
   /** A search of the whole folder for each item would take quadratic time. */
   #listSimilar(folder: string, stem: string): readonly string[] {
     const toKey = (name: string): string => name.split('.', 1)[0]!;
-    const index = this.#stems.get(folder) ?? groupBy(this.#listNames(folder), toKey);
+    const index = this.#stems.get(folder) ?? Map.groupBy(this.#listNames(folder), toKey);
     this.#stems.set(folder, index);
     return index.get(toKey(stem)) ?? [];
   }

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type JournalRecord, formatJournal, listRemainingRecords, parseJournal } from './records.js';
 
 const head = { tries: 0, boot: 'a' };

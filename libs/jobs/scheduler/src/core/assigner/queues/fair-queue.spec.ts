@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { FairQueue } from './fair-queue.js';
 
 /** Simulates jobs that share some slots. A job has an unlimited number of parts, or a single part. */
