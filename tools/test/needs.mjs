@@ -17,10 +17,14 @@ const oldestVersion = '3.9';
 /** The newest Python that it declares. */
 const newestVersion = '3.15';
 // A folder has the version as its name, so none gets outdated.
-const [oldest, newest] = [oldestVersion, newestVersion].map((version) => join(chooseFolder('pythons'), version));
+const [oldest, python314, newest] = [oldestVersion, '3.14', newestVersion].map((version) =>
+  join(chooseFolder('pythons'), version),
+);
 /** Older than the Postgres of Debian 12 and Ubuntu 24.04, so a home can be converted between the two. */
 const otherPostgresVersion = '14';
 const otherPostgres = join(chooseFolder('postgres'), otherPostgresVersion);
+/** The newest Postgres that DAS Node refuses. */
+const tooOldPostgres = join(chooseFolder('postgres'), '13');
 /** The oldest version of DAS Node whose homes and backups this one reads. */
 const oldestRelease = { version: '0.3.0', commit: '39006a486326ee209e76ab137e780021bd4e8a04' };
 
@@ -51,6 +55,7 @@ export const programEnv = {
   PATH: [...new Set([...userFolders, join(condaFolder, 'bin'), prometheusFolder, ...downloadFolders])].join(delimiter),
   DAS_SERVER_BIN: process.env.DAS_SERVER_BIN ?? join(chooseFolder('servers'), 'bin'),
   DAS_TEST_OTHER_PG_BIN: process.env.DAS_TEST_OTHER_PG_BIN ?? join(otherPostgres, 'bin'),
+  DAS_TEST_TOO_OLD_PG_BIN: join(tooOldPostgres, 'bin'),
   DAS_TEST_DOWNLOADS: chooseFolder('downloads'),
   DAS_TEST_BARE_DEBIAN: chooseFolder('bare-debian'),
   DAS_TEST_SYSTEMS: chooseFolder('systems'),
@@ -63,6 +68,7 @@ export const programEnv = {
   DAS_TEST_CONDA_ENVIRONMENT: join(chooseFolder('conda-envs'), 'ml'),
   DAS_TEST_OPENTELEMETRY: chooseFolder('opentelemetry'),
   DAS_TEST_PYTHON_OLDEST: process.env.DAS_TEST_PYTHON_OLDEST ?? join(oldest, 'bin/python'),
+  DAS_TEST_PYTHON_3_14: join(python314, 'bin/python'),
   DAS_TEST_PYTHON_NEWEST: process.env.DAS_TEST_PYTHON_NEWEST ?? join(newest, 'bin/python'),
 };
 
@@ -186,6 +192,7 @@ export const table = {
     paths: [programEnv.DAS_TEST_PYTHON_OLDEST],
     conda: fromConda([`python=${oldestVersion}`, 'cloudpickle', 'pytest'], oldest),
   },
+  'python-3-14': { paths: [programEnv.DAS_TEST_PYTHON_3_14], conda: fromConda(['python=3.14', 'pytest'], python314) },
   'python-newest': {
     paths: [programEnv.DAS_TEST_PYTHON_NEWEST],
     conda: fromConda([`python=${newestVersion}`, 'cloudpickle', 'joblib', 'numpy', 'pytest', 'tqdm'], newest),
@@ -200,6 +207,10 @@ export const table = {
   'postgres-other': {
     paths: [join(programEnv.DAS_TEST_OTHER_PG_BIN, 'initdb')],
     conda: fromConda([`postgresql=${otherPostgresVersion}`], otherPostgres),
+  },
+  'postgres-too-old': {
+    paths: [join(tooOldPostgres, 'bin/initdb')],
+    conda: fromConda(['postgresql=13'], tooOldPostgres),
   },
   conda: {
     paths: [join(programEnv.DAS_TEST_CONDA, 'bin/conda')],

@@ -22,7 +22,7 @@ export const storeConfig = z.object({
     .regex(/^postgres(ql)?:\/\/[^\s]+$/, 'expected postgres://user:password@host:port/database')
     .refine(isDatabaseUrl, `expected ${databaseUrlForm}`)
     .describe(
-      'URL of your own Postgres database. It must lead directly to Postgres: the start refuses a connection pooler such as PgBouncer. With several host:port, separated by commas, the nodes follow a failover to a standby. If one address leads to the current primary, add ?target_session_attrs=primary for the same effect. URL of a Unix socket: postgres://user:password@/database?host=/folder. PGPORT, PGSSLMODE and similar variables have no effect. Default: `das up` starts a server.',
+      'URL of your own database, on Postgres 14 or newer. It must lead directly to Postgres: the start refuses a connection pooler such as PgBouncer. With several host:port, separated by commas, the nodes follow a failover to a standby. If one address leads to the current primary, add ?target_session_attrs=primary for the same effect. URL of a Unix socket: postgres://user:password@/database?host=/folder. Unlike in psql, sslmode=prefer, require and verify-ca mean verify-full, unless you add uselibpqcompat=true. sslrootcert is the file of a CA, or system. PGPORT, PGSSLMODE and similar variables have no effect. Default: `das up` starts a server.',
     )
     .meta({ topic: 'storage' }),
   DAS_DATABASE_URL_FILE: z

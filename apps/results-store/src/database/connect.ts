@@ -5,6 +5,7 @@ import { type Logger, StartError, createStartWait } from '@das/platform';
 import {
   DatabaseClient,
   type Migration,
+  findConnectHint,
   migrations,
   migrationsTable,
   parseDatabaseName,
@@ -56,6 +57,7 @@ const types = {
  * With these settings, Postgres uses an index for every statement. Otherwise Postgres could read a whole table that has just grown, because
  * the statistics of this table are outdated.
  * Postgres also plans each statement only once per connection. In a measurement, planning took a third of the time of a small transaction.
+ * All settings travel in `options`, because a proxy such as that of Neon drops other startup parameters.
  */
 const sessionOptions = [
   'enable_seqscan=off',
@@ -63,6 +65,8 @@ const sessionOptions = [
   'enable_mergejoin=off',
   'jit=off',
   'plan_cache_mode=force_generic_plan',
+  `statement_timeout=${statementTimeoutMs}`,
+  `idle_in_transaction_session_timeout=${idleInTransactionMs}`,
   `tcp_user_timeout=${unheardMs}`,
   `client_connection_check_interval=${lookMs}`,
   // `Database` needs the warning about a commit that the standby has not confirmed.
@@ -128,8 +132,6 @@ function createPoolSettings(config: StoreConfig): PoolConfig {
     connectionTimeoutMillis: Math.min(5_000, config.DAS_CONNECT_TIMEOUT_MS || Infinity),
     application_name: `${storeApplication} ${softwareVersion}`,
     types,
-    statement_timeout: statementTimeoutMs,
-    idle_in_transaction_session_timeout: idleInTransactionMs,
     query_timeout: silenceMs,
     pipeline: true,
     keepAlive: true,
@@ -196,7 +198,12 @@ async function migrate(dataSource: DataSource): Promise<void> {
 
 /** Returns false for errors that a retry cannot fix, such as a wrong password or a missing database. A migration can deadlock with running nodes. */
 const canRetry = (thrown: unknown): boolean =>
-  /^(E[A-Z]+|25P03|57P0\d|53300|40P01|08.*|XX.*|)$/.test(getErrorCode(thrown));
+  listErrors(thrown).some(
+    (error) => !findConnectHint(error) && /^(E[A-Z]+|25P03|57P0\d|53300|40P01|08.*|XX.*|)$/.test(getErrorCode(error)),
+  );
+
+/** Returns the error of each server or address. */
+const listErrors = (thrown: unknown): unknown[] => (thrown instanceof AggregateError ? thrown.errors : [thrown]);
 
 function createStartError(config: StoreConfig, thrown: unknown): StartError {
   const servers = parseHosts(config.DAS_DATABASE_URL).map(({ where }) => where);
@@ -210,6 +217,8 @@ function createStartError(config: StoreConfig, thrown: unknown): StartError {
     getErrorMessage(thrown) || (thrown instanceof AggregateError ? getErrorMessage(thrown.errors[0]) : 'no reply');
   return new StartError(`cannot connect to Postgres at ${where}: ${cause.split('\n')[0]}`, {
     cause: thrown,
-    hint: 'start Postgres there, or set DAS_DATABASE_URL to its address, with user, password and database',
+    hint:
+      listErrors(thrown).map(findConnectHint).find(Boolean) ??
+      'start Postgres there, or set DAS_DATABASE_URL to its address, with user, password and database',
   });
 }

@@ -9,8 +9,12 @@ const probeEveryMs = 500;
 /** Interval at which the list of servers is read again (ms). */
 const followMs = 1_000;
 
-/** Returns the timeline of a primary, and null on a standby. The name of a WAL file begins with its timeline, and any user may read it. */
-const timelineSql = `select case when not pg_is_in_recovery() then left(pg_walfile_name(pg_current_wal_lsn()), 8) end as timeline`;
+/**
+ * Returns the timeline of a primary, and null on a standby. The name of a WAL file begins with its timeline, and any user may read it.
+ * Aurora refuses the functions of the WAL. Its servers share one storage, so none of them lacks a commit, and one timeline serves for all.
+ */
+const timelineSql = `select case when pg_is_in_recovery() then null when to_regproc('aurora_version') is not null then '1'
+  else left(pg_walfile_name(pg_current_wal_lsn()), 8) end as timeline`;
 
 /** The server is read-only. The connection is closed, and nothing was written. */
 class StandbyError extends Error {
@@ -109,13 +113,16 @@ export class PrimaryPool extends pg.Pool {
 
   /**
    * Starts the probes, and waits for the first result of each. Call this once, before the first statement.
-   * @throws Error with the reason for each server if none of them is a primary.
+   * @throws AggregateError with the error of each server if none of them is a primary.
    */
   async findPrimary(): Promise<void> {
     const probeAll = () => Promise.all([...this.#probes].map(([host, probe]) => this.#probe(host, probe)));
     this.#stopProbing = this.clock.callEvery(probeEveryMs, () => void probeAll());
-    const reasons = await probeAll();
-    if (this.#primary === undefined) throw new Error(`no server accepts writes (${reasons.join('; ')})`);
+    const failures = (await probeAll()).filter((failure) => failure !== undefined);
+    if (this.#primary !== undefined) return;
+    const reasons = failures.map(({ host, error }) => `${host.where}: ${getErrorMessage(error)}`);
+    const errors = failures.map(({ error }) => error);
+    throw new AggregateError(errors, `no server accepts writes (${reasons.join('; ')})`);
   }
 
   override end(): Promise<void>;
@@ -128,15 +135,15 @@ export class PrimaryPool extends pg.Pool {
     return callback ? super.end(callback) : super.end();
   }
 
-  /** Probes a server, unless its last probe still waits. Resolves with the reason if the server is not a primary. */
-  async #probe(host: DatabaseHost, probe: Pool): Promise<string | undefined> {
+  /** Probes a server, unless its last probe still waits. Resolves with the error if the server is not a primary. */
+  async #probe(host: DatabaseHost, probe: Pool): Promise<{ host: DatabaseHost; error: unknown } | undefined> {
     if (this.#asked.has(host)) return undefined;
     this.#asked.add(host);
-    const result = await readTimeline(probe).catch((thrown: unknown) => `${host.where}: ${getErrorMessage(thrown)}`);
+    const result = await readTimeline(probe).catch((error: unknown) => ({ host, error }));
     this.#asked.delete(host);
     if (this.ending) return undefined;
     this.#use(choosePrimary(this.#primary, host, typeof result === 'number' ? result : undefined));
-    return typeof result === 'string' ? result : undefined;
+    return typeof result === 'number' ? undefined : result;
   }
 
   #use(primary: Primary | undefined): void {

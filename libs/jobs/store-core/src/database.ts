@@ -1,4 +1,5 @@
 /** The schema and the URL of the Postgres database. The results-store and backups share them. */
+export * from './database/connect-hints.js';
 export * from './database/current-time.js';
 export * from './database/database-client.js';
 export * from './database/database-hosts.js';

@@ -361,3 +361,18 @@ it('replaces the secrets although a job is damaged', async () => {
   expect(await useDatabase(url, (db) => replaceStoredSecrets(db, () => 'new', 0))).toBe(1);
   expect(await queryOnce(url, `select spec from jobs where id = 'b'`)).toEqual([{ spec: '{"sealedEnv":"new"}' }]);
 });
+
+it('completes a backup that outlasts the timeouts of a managed server', async () => {
+  const url = await copySource();
+  const timeouts = ['idle_in_transaction_session_timeout', 'idle_session_timeout', 'statement_timeout'];
+  const options = encodeURIComponent(timeouts.map((name) => `-c ${name}=6s`).join(' '));
+  // A real wait would take longer than the timeouts, so the test asks the session that has the snapshot.
+  const seen: unknown[] = [];
+  await backUp(`${url}?options=${options}`, (db) => ({
+    findTool: async (name, version) => {
+      seen.push(...(await db.query('select setting from pg_settings where name = any($1)', [timeouts])).rows);
+      return findTool(name, version);
+    },
+  }));
+  expect(seen).toEqual(timeouts.map(() => ({ setting: '0' })));
+});

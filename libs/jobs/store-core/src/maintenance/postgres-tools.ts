@@ -4,6 +4,7 @@ import { writeFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { getErrorMessage } from '@das/kernel';
 import type pg from 'pg';
+import { parseQuery, trustsSystem } from '../database/driver-url.js';
 import { countFunctionSql } from '../database/migrations/many-jobs.js';
 import { MaintenanceError, describeServer, listTables, useDatabase } from './session.js';
 
@@ -66,7 +67,9 @@ async function runTool(
 
 /** Returns the variables with which libpq connects as `db` did. libpq reads a URL differently: its `sslmode=require` verifies nothing. */
 export function toLibpqVariables(db: pg.Client, url: string): NodeJS.ProcessEnv {
-  const query = new URLSearchParams(/\?([^#]*)/.exec(url)?.[1]);
+  const query = parseQuery(url);
+  // libpq knows the value `system` only since version 16.
+  const caFile = trustsSystem(url) ? undefined : query.get('sslrootcert');
   const tls = db.ssl as pg.ClientConfig['ssl'];
   const { rejectUnauthorized = true, checkServerIdentity } = typeof tls === 'object' ? tls : {};
   const verification = checkServerIdentity ? 'verify-ca' : 'verify-full';
@@ -78,7 +81,7 @@ export function toLibpqVariables(db: pg.Client, url: string): NodeJS.ProcessEnv 
     PGPASSWORD: db.password ?? undefined,
     PGOPTIONS: query.get('options') ?? undefined,
     PGSSLMODE: tls ? (rejectUnauthorized ? verification : 'require') : 'disable',
-    PGSSLROOTCERT: rejectUnauthorized ? (query.get('sslrootcert') ?? systemCaFiles.find(existsSync)) : undefined,
+    PGSSLROOTCERT: rejectUnauthorized ? (caFile ?? systemCaFiles.find(existsSync)) : undefined,
     PGSSLCERT: query.get('sslcert') ?? undefined,
     PGSSLKEY: query.get('sslkey') ?? undefined,
   };

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { clusterToken } from '@das/contracts';
 import { DasError, getErrorMessage } from '@das/kernel';
 import type pg from 'pg';
+import { findConnectHint } from '../database/connect-hints.js';
 import { DatabaseClient } from '../database/database-client.js';
 import { parseHosts } from '../database/database-hosts.js';
 import {
@@ -12,6 +13,11 @@ import {
 } from '../database/migrations.js';
 
 const connectMs = 10_000;
+/** Idle time after which TCP keep-alive starts, so that no router forgets the connection during a long dump (ms). */
+const keepAliveAfterMs = 30_000;
+/** Managed servers set these timeouts, which a long backup would exceed. Older versions of Postgres lack some of them. */
+const noTimeoutsSql = `select set_config(name, '0', false) from pg_settings where name in
+  ('statement_timeout', 'lock_timeout', 'transaction_timeout', 'idle_in_transaction_session_timeout', 'idle_session_timeout')`;
 
 /** A backup, a restore or other work on the database was refused, or has failed. */
 export class MaintenanceError extends DasError {
@@ -26,26 +32,42 @@ export class MaintenanceError extends DasError {
  */
 export async function useDatabase<T>(url: string, work: (db: pg.Client, url: string) => Promise<T>): Promise<T> {
   const reasons: string[] = [];
+  let hint: string | undefined;
   for (const host of parseHosts(url)) {
-    const db = new DatabaseClient({ connectionString: host.url, connectionTimeoutMillis: connectMs });
-    // The running or the next statement reports the error.
-    db.on('error', () => undefined);
+    const db = await connectToPrimary(host.url).catch((thrown: unknown) => {
+      reasons.push(`${host.where} (${getErrorMessage(thrown)})`);
+      hint ??= findConnectHint(thrown);
+    });
+    if (!db) continue;
     try {
-      const reason = await connectToPrimary(db).catch(getErrorMessage);
-      if (reason === undefined) return await work(db, host.url);
-      reasons.push(`${host.where} (${reason})`);
+      return await work(db, host.url);
     } finally {
       await db.end();
     }
   }
   throw new MaintenanceError(`cannot connect to Postgres at ${reasons.join(', ')}`, {
-    hint: 'start Postgres there, or set DAS_DATABASE_URL to its address',
+    hint: hint ?? 'start Postgres there, or set DAS_DATABASE_URL to its address',
   });
 }
 
-async function connectToPrimary(db: pg.Client): Promise<string | undefined> {
-  await db.connect();
-  return (await db.query('select where pg_is_in_recovery()')).rowCount === 0 ? undefined : 'it is a standby';
+async function connectToPrimary(url: string): Promise<pg.Client> {
+  const db = new DatabaseClient({
+    connectionString: url,
+    connectionTimeoutMillis: connectMs,
+    keepAlive: true,
+    keepAliveInitialDelayMillis: keepAliveAfterMs,
+  });
+  // The running or the next statement reports the error.
+  db.on('error', () => undefined);
+  try {
+    await db.connect();
+    await db.query(noTimeoutsSql);
+    if ((await db.query('select where pg_is_in_recovery()')).rowCount !== 0) throw new Error('it is a standby');
+    return db;
+  } catch (thrown) {
+    await db.end();
+    throw thrown;
+  }
 }
 
 /** Returns the major version of the server, and the schema in which the connection finds and creates tables. */

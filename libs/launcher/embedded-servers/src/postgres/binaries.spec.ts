@@ -18,14 +18,23 @@ describe('findPostgres', () => {
   });
 
   it('prefers DAS_PG_BIN, then the newest version, then the PATH', async () => {
-    const nine = await install('9/bin');
+    const fourteen = await install('14/bin');
+    await install('9/bin');
     const sixteen = await install('16/bin');
-    const other = await install('other');
+    const other = await install('other-15');
     const search = { installed: dir, path: other };
     expect(await findPostgres(search)).toBe(sixteen);
     expect(await findPostgres({ ...search, installed: join(dir, 'none') })).toBe(other);
     expect(await findPostgres({ installed: join(dir, 'none'), further: [other] })).toBe(other);
-    expect(await findPostgres({ ...search, bin: nine })).toBe(nine);
+    expect(await findPostgres({ ...search, bin: fourteen })).toBe(fourteen);
+  });
+
+  it('skips a version that is too old, and refuses it in DAS_PG_BIN', async () => {
+    const old = await install('13/bin');
+    const search = { installed: dir, further: [await install('other-17')] };
+    expect(await findPostgres(search)).toBe(search.further[0]);
+    await expect(findPostgres({ ...search, further: [] })).rejects.toThrow('Postgres 14 or newer is not installed');
+    await expect(findPostgres({ ...search, bin: old })).rejects.toThrow('has Postgres 13, and DAS Node needs 14');
   });
 
   it('finds the version of the data in any place, and names the command that installs a missing one', async () => {
@@ -50,7 +59,7 @@ describe('findPostgres', () => {
   });
 
   it('skips folders without initdb, and follows links on the PATH', async () => {
-    const real = await install('real');
+    const real = await install('real-15');
     await install('17/bin', ['postgres']);
     const links = join(dir, 'links');
     await mkdir(links);

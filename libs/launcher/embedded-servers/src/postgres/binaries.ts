@@ -5,12 +5,15 @@ import { promisify } from 'node:util';
 import { type Env, StartError, installCommand, listProgramFolders } from '@das/platform/basics';
 import { createServerEnvironment } from '../processes/server-environment.js';
 
+/** Older servers lack the setting `client_connection_check_interval`, which the store needs. */
+const versionMin = 14;
+
 /** No suitable Postgres is installed. `version` is the major version that existing data needs. */
 export class PostgresMissingError extends StartError {
   constructor(readonly version?: number) {
     super(
       version === undefined
-        ? 'Postgres is not installed'
+        ? `Postgres ${versionMin} or newer is not installed`
         : `the database needs Postgres ${version}, which is not installed; no job is lost`,
       { hint: installCommand },
     );
@@ -40,11 +43,19 @@ export const createPostgresSearch = (env: Env) => ({
 
 /**
  * Returns the folder with the programs `initdb` and `postgres` for new data. This is `bin`, if it is set. Otherwise it is the first of
- * Debian's folders (the newest version first), the folders on the PATH, and `further`.
- * @throws PostgresMissingError; StartError if `bin` lacks a program.
+ * Debian's folders (the newest version first), the folders on the PATH, and `further`. Versions that are too old are skipped.
+ * @throws PostgresMissingError; StartError if `bin` lacks a program, or is too old.
  */
 export async function findPostgres(search: PostgresSearch): Promise<string> {
-  for await (const folder of listInstallations(search)) return folder;
+  for await (const folder of listInstallations(search)) {
+    // The start explains a program that does not run.
+    const version = await readProgramVersion(folder).catch(() => versionMin);
+    if (version >= versionMin) return folder;
+    if (search.bin)
+      throw new StartError(`${folder} has Postgres ${version}, and DAS Node needs ${versionMin} or newer`, {
+        hint: 'set DAS_PG_BIN to a newer version; or unset it, and add --reset if the last start has saved it',
+      });
+  }
   throw new PostgresMissingError();
 }
 
