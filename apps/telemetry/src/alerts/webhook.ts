@@ -58,10 +58,13 @@ export class Webhook {
         method: 'POST',
         headers: { 'content-type': 'application/json', ...headers },
         body: JSON.stringify(createWebhookMessage(alerts)),
+        // A redirect often leads to a login page, whose status 200 would count as a delivery.
+        redirect: 'manual',
         signal: AbortSignal.timeout(replyMs),
       });
       await response.body?.cancel();
-      return response.ok ? undefined : `status ${response.status}`;
+      if (response.ok) return undefined;
+      return `status ${response.status}${response.headers.has('location') ? ', a redirect that is not followed' : ''}`;
     } catch (error) {
       const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error;
       return getErrorMessage(cause);
