@@ -60,7 +60,12 @@ async function writeConfig(dir: string, token: string, settings: readonly string
   const config = join(dir, 'mosquitto.conf');
   const passwords = join(dir, 'passwords');
   execFileSync('mosquitto_passwd', ['-b', '-c', passwords, 'das', token], { stdio: 'pipe' });
-  const recommended = ['set_tcp_nodelay true', 'max_queued_messages 10000', 'max_inflight_messages 1000'];
+  const recommended = [
+    'set_tcp_nodelay true',
+    'max_queued_messages 10000',
+    'max_inflight_messages 1000',
+    'max_packet_size 4194304',
+  ];
   const lines = [`user ${userInfo().username}`, `password_file ${passwords}`, ...recommended, ...settings];
   await writeFile(config, `${lines.join('\n')}\n`);
   return config;

@@ -1,4 +1,6 @@
 // @tier ci
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { Fault, limits } from '@das/contracts';
@@ -86,7 +88,7 @@ describe('with mosquitto', () => {
     const seen = collector();
     await stock.publishAsync('k/x', 'retained', { retain: true, qos: 1 });
     await bus.subscribe('k.x', {}, seen.handler);
-    await stock.publishAsync('k/x', Buffer.alloc(2 * limits.payloadBytesMax));
+    await stock.publishAsync('k/x', Buffer.alloc(1.5 * limits.payloadBytesMax));
     await stock.publishAsync('k/x', 'new', { properties: { userProperties: { 'X-A': ['1', '2'] } } });
     const [first] = await seen.until(1);
     expect({ payloadLength: first?.payload.length, headers: first?.headers }).toEqual({
@@ -112,6 +114,17 @@ describe('with mosquitto', () => {
     expect(replies.map(decodePayload)).toEqual(texts);
   });
 
+  it.each(['docs/guides/cluster/networks.md', 'infra/mosquitto.conf'])(
+    'carries the largest message with the settings in %s, also with the defaults of mosquitto 2.1',
+    async (file) => {
+      const settings = readFileSync(join(__dirname, '../../../../..', file), 'utf8').match(/^max_\w+ \d+$/gm)!;
+      const bus = await connect(await startOther('max_packet_size 2000000', ...settings));
+      await bus.subscribe('l.x', {}, echo);
+      const reply = await bus.request(message('l.x', 'x'.repeat(limits.payloadBytesMax - 1_024)), patient);
+      expect(reply.payload).toHaveLength(limits.payloadBytesMax - 1_024);
+    },
+  );
+
   it('fails an open request when the connection is lost, and knows all subscriptions when it reports the next one', async () => {
     const bus = await connect(broker());
     await bus.subscribe('d.kill', {}, () =>
@@ -133,7 +146,7 @@ describe('with mosquitto', () => {
     await expect(connect({ url: 'mqtt://127.0.0.1:1', token: '' })).rejects.toMatchObject({ kind: 'unreachable' });
     await expect(connect(await startOther('max_packet_size 1000000', 'max_qos 0'))).rejects.toMatchObject({
       kind: 'unsuitable',
-      message: 'it lacks QoS 1 and packets of 2097152 bytes (its limit is 1000000)',
+      message: 'it lacks QoS 1 and packets of 2097152 bytes (its limit is 1000000; mosquitto calls it max_packet_size)',
     });
   });
 });

@@ -126,6 +126,7 @@ function listMissingFeatures(offered: NonNullable<IConnackPacket['properties']>)
     'subscription identifiers': offered.subscriptionIdentifiersAvailable === false,
     'wildcard subscriptions': offered.wildcardSubscriptionAvailable === false,
     'QoS 1': offered.maximumQoS === 0,
-    [`packets of ${limits.payloadBytesMax} bytes (its limit is ${bytes})`]: bytes < limits.payloadBytesMax,
+    [`packets of ${limits.payloadBytesMax} bytes (its limit is ${bytes}; mosquitto calls it max_packet_size)`]:
+      bytes < limits.payloadBytesMax,
   }).flatMap(([feature, isMissing]) => (isMissing ? [feature] : []));
 }
