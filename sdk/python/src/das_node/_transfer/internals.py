@@ -1,6 +1,7 @@
 """All uses of the private names of Python, numpy, pandas and cloudpickle. None of them has a public equivalent.
 
-The names of cloudpickle change only when `_vendor` is updated. `settings` warns if the other libraries change.
+The names of cloudpickle change only when `_vendor` is updated; `lazy_annotations` overrides one more of them.
+`settings` warns if the other libraries change.
 """
 
 from __future__ import annotations

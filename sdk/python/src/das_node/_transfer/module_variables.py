@@ -66,9 +66,9 @@ def _are_equal(old: object, new: object, old_folder: str, new_folder: str) -> bo
 def _compute_digest(value: object, folder: str) -> bytes:
     """Hashes the pickle of a value. Paths below `folder` count as relative."""
     # Most calls never need this module, and its import takes time.
-    from das_node._vendor import cloudpickle
+    from .lazy_annotations import BasePickler
 
-    class Hasher(cloudpickle.Pickler):  # type: ignore[misc]
+    class Hasher(BasePickler):  # type: ignore[misc]
         def persistent_id(self, part: object) -> bytes | None:
             if type(part) in LOCKS:
                 return b''

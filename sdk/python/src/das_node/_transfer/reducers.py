@@ -12,9 +12,8 @@ from types import BuiltinMethodType, FunctionType, MethodType, ModuleType, resol
 from typing import Any
 from weakref import WeakKeyDictionary
 
-from das_node._vendor import cloudpickle
-
 from . import internals
+from .lazy_annotations import BasePickler
 from .namespace import MAIN, find, read
 
 CACHED_FUNCTION = type(functools.cache(len))
@@ -30,7 +29,7 @@ def has_name(value: Any) -> bool:
     return read((getattr(value, '__module__', None) or '', getattr(value, '__qualname__', ''))) is value
 
 
-class Pickler(cloudpickle.Pickler):  # type: ignore[misc]
+class Pickler(BasePickler):  # type: ignore[misc]
     """Also pickles the wrappers of `functools`, and does not copy the object behind a function like `random.random`."""
 
     def reducer_override(self, value: Any) -> Any:
