@@ -39,8 +39,12 @@ def split(params):
     # The imports are here, because `map` needs neither a worker's module `das` nor the package websocket-client.
     import das
     from das_query import stream_answers
+    from das_router import FinalError
 
-    yield from stream_answers(params["url"], params["query"], params["options"], params["timeout_s"], das.attempt)
+    try:
+        yield from stream_answers(params["url"], params["query"], params["options"], params["timeout_s"])
+    except FinalError as error:
+        raise das.Fail(str(error)) from None
 
 
 def map(answer, params):

@@ -1,48 +1,51 @@
 """Read all answers of a MeTTa query from a DAS server, and check that none is missing.
 
 Inside the server, the answers travel in bundles. The server drops a bundle that is too large, and still reports
-success. So this module asks for small bundles, and lets a second query count the answers.
+success. So this module lets the server count the answers first, and asks again with smaller bundles after a loss.
 """
 
 import contextlib
+import hashlib
 import json
 import re
 import shlex
+from collections import Counter
 
-from das_router import EXECUTIONS, Execution, QueryError, RefusedError, send_command, warn
+from das_router import EXECUTIONS, Execution, FinalError, QueryError, RefusedError, send_command, warn
 
 # With these parameters, the server reads and writes MeTTa, and sends all answers instead of some, or their number.
 PARAMETERS = {"use_metta_as_query_tokens": True, "populate_metta_mapping": True, "max_answers": 0, "count_flag": False}
-# The number of answers in a bundle, for the first, the second and each later attempt. The server's default is 1,000.
-BUNDLE_SIZES = (100, 10, 1)
+# The number of answers in a bundle. The server sleeps for 0.1 s after each bundle, so the largest size comes first.
+BUNDLE_SIZES = (1000, 100, 10, 1)
+# The size above which the server drops a bundle. It is the default limit of gRPC, and agrees with the recordings.
+BUNDLE_BYTES_MAX = 4 * 1024 * 1024
 # With these options, a query changes the importance of atoms. The count must not do that a second time.
 ATTENTION_OPTIONS = ("attention_update", "attention_correlation")
 # A comment, a string or another symbol of MeTTa.
 TOKEN = re.compile(r';.*|"(?:[^"\\]|\\.)*"|[^\s()";]+')
 
 
-def stream_answers(url, query, options=None, timeout_s=120, attempt=1):
+def stream_answers(url, query, options=None, timeout_s=120):
     """Yield each answer of `query` once, also if the connection drops. Raise `QueryError` unless all have arrived.
 
-    `options` are further parameters of DAS. `timeout_s` limits the time between two messages of the server. A higher
-    `attempt` selects smaller bundles. The query is cancelled on the server if this generator fails or is closed.
+    `options` are further parameters of DAS. `timeout_s` limits the time between two messages of the server. The query
+    is cancelled on the server if this generator fails or is closed.
     """
     options = options or {}
     check_request(url, query, options)
     url = url.rstrip("/")
-    bundle_size = BUNDLE_SIZES[min(attempt, len(BUNDLE_SIZES)) - 1]
-    params = {"query": {"syntax": "metta", "tokens": [query]}, **PARAMETERS, "max_bundle_size": bundle_size, **options}
+    params = {"query": {"syntax": "metta", "tokens": [query]}, **PARAMETERS, **options}
     try:
-        execution = Execution(url, {"command": "query", "params": params})
+        count = count_answers(url, params, timeout_s)
     except RefusedError as refusal:
         # Release 1.2.0 names the fields that it misses. Any other refusal is about the request itself.
         if "command_type" not in str(refusal):
             raise
-        execution = None
-    if execution:
-        yield from query_master(execution, params, timeout_s)
-    else:
+        count = None
+    if count is None:
         yield from query_release_1_2(url, query, options, timeout_s)
+    else:
+        yield from query_master(url, params, count, timeout_s)
 
 
 def check_request(url, query, options):
@@ -61,49 +64,78 @@ def check_request(url, query, options):
             )
 
 
-def query_master(execution, params, timeout_s):
-    """Yield the answers of an execution while the server counts them in a second one, and then compare the numbers."""
-    url = execution.url
+def count_answers(url, params, timeout_s):
+    """Return the number of answers. It travels as one number, so it includes the answers that a query would lose."""
     unchanged = {name: value for name, value in params.items() if name not in ATTENTION_OPTIONS}
-    count_command = {"command": "query", "params": {**unchanged, "count_flag": True}}
-    counting = first_count = None
-    with execution, contextlib.ExitStack() as stack:
-        # The answers must not wait for a busy server to accept the count. If this count fails, the second one decides.
-        with contextlib.suppress(QueryError):
-            counting = stack.enter_context(Execution(url, count_command, may_repeat=False))
-        yield from read_answers(execution, timeout_s)
-        if counting:
-            with contextlib.suppress(QueryError):
-                first_count = read_count(counting, timeout_s)
-    counts = [] if first_count is None else [first_count]
-    if first_count is None or execution.total < first_count:
-        with Execution(url, count_command) as counting:
-            counts.append(read_count(counting, timeout_s))
-    compare_counts(url, execution.total, counts, params["max_bundle_size"])
-
-
-def read_count(execution, timeout_s):
-    """Return the result of a query with `count_flag`. The server has kept its messages, so it can be read late."""
-    for _ in execution.read_chunks(timeout_s):
-        pass
+    with Execution(url, {"command": "query", "params": {**unchanged, "count_flag": True}}) as execution:
+        for _ in execution.read_chunks(timeout_s):
+            pass
     return execution.total
 
 
-def compare_counts(url, received, counts, bundle_size):
-    """Raise `QueryError` if fewer answers have arrived than each count has found. Warn of any other difference."""
-    facts = f"the server at {url} has sent {received} answers, but has counted {' and then '.join(map(str, counts))}"
-    if received < min(counts):
-        advice = (
-            "Each retry of split asks for smaller bundles, so allow two retries: --set retries=2."
-            if bundle_size > 1
-            else "Even single answers were lost, so exclude the longest expressions, or check the server."
-        )
-        raise QueryError(
-            f"The result is incomplete: {facts}. It drops bundles of answers that are too large, "
-            f"and this attempt had bundles of {bundle_size}. {advice}"
-        )
-    if any(count != received for count in counts):
-        warn(f"The knowledge base has probably changed during the query: {facts}. The job ranks those that were sent.")
+def query_master(url, params, count, timeout_s):
+    """Yield the answers, with smaller bundles until none is lost.
+
+    `count` was finished before the query begins. So in a knowledge base that grows, the query has at least that many.
+    """
+    known = KnownAnswers()
+    lost_size = None
+    for size in BUNDLE_SIZES:
+        with Execution(url, {"command": "query", "params": {**params, "max_bundle_size": size}}) as execution:
+            yield from known.select_new(read_answers(execution, timeout_s))
+        received, counts = execution.total, [count]
+        is_complete = received >= count and rules_out_loss(received, size, known.longest_bytes, lost_size)
+        if not is_complete:
+            counts.append(count_answers(url, params, timeout_s))
+            # The server loses only whole bundles. If it loses the last one, only full bundles arrive.
+            has_room_for_loss = counts[1] - received >= size or received % size == 0
+            is_complete = received >= counts[1] or (received >= count and not has_room_for_loss)
+        facts = f"the server at {url} has sent {received} answers, but has counted {' and then '.join(map(str, counts))}"
+        if is_complete:
+            if set(counts) != {received}:
+                warn(f"The knowledge base has changed during the query: {facts}. The job ranks those that were sent.")
+            return
+        if received < count:
+            lost_size = size
+        if size > 1:
+            warn(f"Answers may be missing: {facts}. The job asks again with smaller bundles, which takes longer.")
+        count = counts[1]
+    raise FinalError(
+        f"The result is incomplete: {facts}, although each answer had a bundle of its own. "
+        "The server drops a bundle that is too large, so exclude the longest expressions, or check the server."
+    )
+
+
+def rules_out_loss(received, size, longest_bytes, lost_size):
+    """Return whether the answers speak against a lost bundle, for which new answers could make up in the number.
+
+    `lost_size` is the size of bundles with which answers were certainly lost, or None.
+    """
+    may_lack_last = size > 1 and received % size == 0
+    # Unless the known answers are long enough to explain the earlier loss, longer ones are still missing.
+    is_explained = lost_size is None or longest_bytes * lost_size > BUNDLE_BYTES_MAX
+    return longest_bytes * size <= BUNDLE_BYTES_MAX and is_explained and not may_lack_last
+
+
+class KnownAnswers:
+    """The answers that have arrived in any execution of one query. It keeps only a digest of each."""
+
+    def __init__(self):
+        self.longest_bytes = 0
+        self._counts = Counter()
+
+    def select_new(self, answers):
+        """Yield the answers that no earlier execution has sent. A query with `or` can have equal answers."""
+        counts = Counter()
+        for answer in answers:
+            self.longest_bytes = max(self.longest_bytes, len(str(answer).encode()))
+            # The importance of an answer can change between two executions.
+            identity = (answer["handles"], sorted(answer["assignment"].items()))
+            digest = hashlib.sha256(repr(identity).encode()).digest()
+            counts[digest] += 1
+            if counts[digest] > self._counts[digest]:
+                yield answer
+        self._counts |= counts
 
 
 def query_release_1_2(url, query, options, timeout_s):

@@ -38,15 +38,19 @@ class RefusedError(QueryError):
     """The server has replied with the status 400, so it does not understand the request."""
 
 
+class FinalError(QueryError):
+    """Another attempt would probably take as long, and end in the same way."""
+
+
 class Execution:
     """One run of a query on the server. Use it in a `with` block, whose end cancels the query if it still runs.
 
     A closed socket does not stop a query, and a few abandoned queries occupy all threads of the server.
     """
 
-    def __init__(self, url, command, may_repeat=True):
+    def __init__(self, url, command):
         self.url = url
-        self.id = send_command(url, command, "execution_id", may_repeat)
+        self.id = send_command(url, command, "execution_id")
         self.has_ended = False
         # The number of answers that the server reports with the status `completed`.
         self.total = None
@@ -144,16 +148,15 @@ def receive_message(socket, url, timeout_s):
                 raise ConnectionError(f"the server closed the stream early: {data[2:].decode(errors='replace')}")
             if opcode not in (ABNF.OPCODE_PING, ABNF.OPCODE_PONG):
                 return data
-    raise QueryError(
+    raise FinalError(
         f"The result is incomplete: the server at {url} has sent no message for {timeout_s:g} s. Check that its query "
         f"engine runs. If the query is only slow, allow more time, as with --param timeout_s={10 * timeout_s:g}."
     )
 
 
-def send_command(url, command, field, may_repeat=True):
+def send_command(url, command, field):
     """Return one field of the reply to a command. Our commands change no atoms, so it is safe to repeat one."""
-    pauses = PAUSES_S if may_repeat else PAUSES_S[:1]
-    for pause in pauses:
+    for pause in PAUSES_S:
         time.sleep(pause)
         try:
             status, text = post(url + EXECUTIONS, command)
@@ -163,7 +166,7 @@ def send_command(url, command, field, may_repeat=True):
         if status < 500 and status != http.HTTPStatus.TOO_MANY_REQUESTS:
             return parse_reply(url, status, text, field)
         reason = f"{status} {text:.200}"
-    raise QueryError(f"The server at {url} is not available after {len(pauses)} attempts: {reason}")
+    raise QueryError(f"The server at {url} is not available after {len(PAUSES_S)} attempts: {reason}")
 
 
 def parse_reply(url, status, text, field):

@@ -17,7 +17,7 @@ export const recordings = Object.fromEntries(recordingNames.map((name) => [name,
 /** A recorded query. */
 export interface Case {
   readonly query: string;
-  /** All other steps that the job needs. The first one is its first request. */
+  /** All other steps that the job needs. The first one is its first request, which counts the answers. */
   readonly start: readonly [RecordedRequest, ...Step[]];
   readonly stream: Stream;
 }
@@ -70,11 +70,11 @@ export function readCase(version: string, name: string, parameters = [mettaParam
   if (version !== '1.2.0') {
     const query = (first.request as ReturnType<typeof createRequest>).params.query.tokens.join(' ');
     const count = createCount(query, trueCounts[name] ?? listAnswers([stream]).length);
-    return { query, start: [{ ...first, request: createRequest(query) }, ...count], stream };
+    return { query, start: [...count, { ...first, request: createRequest(query) }], stream };
   }
   const query = (first.request as { command_text: string }).command_text;
   const refusal = recordings[version]!['the request of master']![0] as RecordedRequest;
-  return { query, start: [{ ...refusal, request: createRequest(query) }, ...parameters, first], stream };
+  return { query, start: [{ ...refusal, request: createRequest(query, true) }, ...parameters, first], stream };
 }
 
 /** Its messages are the status `running`, three chunks, and the status `completed`. */

@@ -80,7 +80,7 @@ describe('das run das_quality.py', () => {
   });
 
   it('gets the answers of lost bundles with smaller bundles, and ranks each answer once', async () => {
-    // The server loses the first bundle of 100, and sends the last 20 answers.
+    // The server loses the one bundle of 1,000. Then it loses the first bundle of 100, and sends the last 20 answers.
     const names = Array.from(
       { length: 120 },
       (_, index) => `(Text "t${index}" "${'t1'.repeat(index < 100 ? 500 : 1)}")`,
@@ -88,43 +88,44 @@ describe('das run das_quality.py', () => {
     const file = join(folder, 'texts.metta');
     writeFileSync(file, names.join('\n'));
     await using whole = await startStandIn(['--metta', file]);
-    await using losing = await startStandIn(['--metta', file, '--bundle-bytes', '100000']);
+    await using losing = await startStandIn(['--metta', file, '--bundle-bytes', '100000', '--bundle-pause', '1']);
     const query = '(Text $a $b)';
     const stderr = expect.stringContaining('has sent 20 answers, but has counted 120 and then 120');
-    expect(await runJob(running, losing.url, query, '--retries', '1')).toEqual({ code: 1, stdout: '', stderr });
     const { answers } = await ask(whole.url, query);
-    const { stdout } = await runJob(running, losing.url, query);
-    expect(parseLines(stdout)).toEqual(rankSerially(answers as RecordedAnswer[]));
+    const ended = await runJob(running, losing.url, query);
+    expect(ended).toMatchObject({ code: 0, stderr });
+    expect(parseLines(ended.stdout)).toEqual(rankSerially(answers as RecordedAnswer[]));
   });
 
-  it('fails if the engine of the stand-in is down', async () => {
-    await using server = await startStandIn(['--engine-down']);
-    const ended = await runJob(running, server.url, '(A $a)', '--param', 'timeout_s=1', '--retries', '1');
+  it.each(['--engine-down', '--engine-lost=5'])('fails after one attempt if the stand-in has %s', async (flag) => {
+    await using server = await startStandIn([flag]);
+    const ended = await runJob(running, server.url, '(Similarity $a $b)', '--param', 'timeout_s=1');
     expect(ended).toEqual({ code: 1, stdout: '', stderr: expect.stringContaining('no message for 1 s') });
+    const [job] = /j-\w+/.exec(ended.stderr)!;
+    expect((await running.node(1).parts(job)).find(({ kind }) => kind === 'split')!.attempts).toHaveLength(1);
   });
 
   describe.each([
     ['the workspace', []],
     ['a sandbox', [...sandbox, '--network']],
-  ])('in %s cancels its query and its count', (_, flags) => {
+  ])('in %s cancels its query', (_, flags) => {
     const { query, start, stream } = engineDownCase;
-    const both = ['exec-count', getExecutionId(stream)];
     const submit = async (url: string, ...more: string[]) =>
       (await runJob(running, url, query, '--detach', ...flags, ...more)).stdout.trim();
 
     it('if the job is cancelled', async () => {
       await using server = await ReplayServer.start([...start, stream]);
       const job = await submit(server.url);
-      await until('the job reads the stream', async () => server.isStreaming);
+      await until('the job reads the stream', async () => server.requests.length > 1 && server.isStreaming);
       await runDas(running, folder, 'cancel', job);
-      await until('both are cancelled', async () => both.every((id) => server.cancelled.includes(id)));
+      await until('it is cancelled', async () => server.cancelled.includes(getExecutionId(stream)));
     });
 
     it('if it makes no progress', async () => {
       await using server = await ReplayServer.start([...start, stream]);
       // On a busy machine, an attempt can end before it has sent the query, so there are many.
       const job = await submit(server.url, '--set', 'progress-timeout=1s', '--retries', '9');
-      await until('both are cancelled', async () => both.every((id) => server.cancelled.includes(id)));
+      await until('it is cancelled', async () => server.cancelled.includes(getExecutionId(stream)));
       await runDas(running, folder, 'cancel', job);
     });
   });

@@ -33,7 +33,7 @@ describe('a stream', () => {
     const drops = [0, 2, 1, 3, 2, 4].map((count) => cutStream(stream, count, 'drop'));
     await using server = await ReplayServer.start([...start, ...drops, stream]);
     expect(await ask(`${server.url}/`, query)).toEqual({ answers: listAnswers([stream]), stderr: '' });
-    expect(server.requests).toMatchObject([{ params: { count_flag: false } }, { params: { count_flag: true } }]);
+    expect(server.requests).toMatchObject([{ params: { count_flag: true } }, { params: { count_flag: false } }]);
     expect(server.cancelled).toEqual([]);
   });
 
@@ -63,10 +63,10 @@ describe('a query that the job gives up is cancelled', () => {
   it.each([
     ['a silence', engineDownCase, engineDownCase.stream, 0.1],
     ['too many drops', longCase, cutStream(stream, 2, 'drop'), 120],
-  ])('with its count, after %s', async (_, given, failing, timeout_s) => {
+  ])('after %s', async (_, given, failing, timeout_s) => {
     await using server = await ReplayServer.start([...given.start, failing]);
     await ask(server.url, given.query, { timeout_s });
-    expect(server.cancelled).toEqual(['exec-count', getExecutionId(failing)]);
+    expect(server.cancelled).toEqual([getExecutionId(failing)]);
   });
 
   it('on release 1.2.0', async () => {
@@ -75,13 +75,19 @@ describe('a query that the job gives up is cancelled', () => {
     expect(server.cancelled).toEqual([getExecutionId(release.stream)]);
   });
 
-  it('if the caller stops reading, and the first answer does not wait for the count', async () => {
-    const [request, count, counted] = start as [Step, Step, Stream];
-    await using server = await ReplayServer.start([request, count, cutStream(counted, 1, 'silence'), stream]);
+  it('if it is a count that stays silent', async () => {
+    const [count, counted] = start as [Step, Stream];
+    await using server = await ReplayServer.start([count, cutStream(counted, 1, 'silence')]);
+    expect((await ask(server.url, query, { timeout_s: 0.1 })).error).toContain('no message for 0.1 s');
+    expect(server.cancelled).toEqual(['exec-count']);
+  });
+
+  it('if the caller stops reading', async () => {
+    await using server = await ReplayServer.start([...start, stream]);
     const program =
       'import sys, das_query; found = das_query.stream_answers(*sys.argv[1:]); next(found); found.close()';
     expect(await run('/usr/bin/python3', '-Bc', program, server.url, query)).toMatchObject({ code: 0, stderr: '' });
-    expect(server.cancelled).toEqual(['exec-count', getExecutionId(stream)]);
+    expect(server.cancelled).toEqual([getExecutionId(stream)]);
   });
 });
 
@@ -107,7 +113,7 @@ describe('the request of a query', () => {
 
   it('has the options of the user, but only the answers update the attention', async () => {
     const withOptions = (step: Step, options: string) => editStep(step, '"max_answers"', `${options},"max_answers"`);
-    const [request, count, counted] = start as [Step, Step, Stream];
+    const [count, counted, request] = start as [Step, Stream, Step];
     const steps = [withOptions(request, '"context":"zoo","attention_update":1'), withOptions(count, '"context":"zoo"')];
     const options = { context: 'zoo', attention_update: 1 };
     expect((await replay(query, [...steps, counted, stream], { options })).answers).toHaveLength(250);

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { AtomTable } from './core/atom-table.js';
-import { generate } from './core/generate.js';
+import { generate, similaritiesMax } from './core/generate.js';
 import { parseMetta } from './core/metta.js';
 import { createRng } from './core/rng.js';
 
@@ -23,4 +23,14 @@ export function buildTable({ files, similarities, seed }: Contents): AtomTable {
   }
   if (similarities > 0) generate(table, similarities, createRng(seed));
   return table;
+}
+
+/** Adds Similarity links to the table while the process runs, as the writers of a live server do. */
+export function startGrowth(table: AtomTable, linksPerSecond: number): void {
+  let added = 0;
+  const timer = setInterval(() => {
+    added += 1;
+    table.add(['Similarity', `"new${added}"`, `"new${added + 1}"`]);
+    if (added === similaritiesMax) clearInterval(timer);
+  }, 1_000 / linksPerSecond).unref();
 }

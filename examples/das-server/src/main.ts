@@ -1,6 +1,6 @@
 import 'reflect-metadata';
 import { createServer } from './das-server.module.js';
-import { buildTable } from './knowledge-base.js';
+import { buildTable, startGrowth } from './knowledge-base.js';
 import { parseOptions, usage, UsageError, type Options } from './options.js';
 
 const animals = new URL('../animals.metta', import.meta.url);
@@ -13,7 +13,14 @@ async function serve(options: Options): Promise<void> {
     seed: options.seed,
   });
   const latencyMs = options['engine-down'] ? Infinity : options.latency;
-  const app = await createServer({ table, latencyMs, bundleBytesMax: options['bundle-bytes'] });
+  const app = await createServer({
+    table,
+    latencyMs,
+    bundleBytesMax: options['bundle-bytes'],
+    bundlePauseMs: options['bundle-pause'],
+    engineLostAfter: options['engine-lost'],
+  });
+  if (options.grow !== undefined) startGrowth(table, options.grow);
   await app.listen(options.port, options.host);
   for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, () => void app.close());
   const url = await app.getUrl();

@@ -7,6 +7,7 @@ describe('parseOptions', () => {
       seed: 1,
       latency: 0,
       'bundle-bytes': 4_194_304,
+      'bundle-pause': 0,
       'engine-down': false,
       host: '127.0.0.1',
       port: 40009,

@@ -10,7 +10,10 @@ export const usage = `das-server - a stand-in for a DAS server, with a knowledge
   --seed N           seed of the generated links (default: 1)
   --latency MS       time for which each query is silent before its answers, 0 to 60000 (default: 0)
   --bundle-bytes N   size above which a bundle of answers is lost without an error (default: ${bundleBytesDefault})
+  --bundle-pause MS  pause after each bundle, 0 to 60000; a real server has 100 (default: 0)
+  --grow N           add N Similarity links per second, 1 to 1000, until ${similaritiesMax} were added
   --engine-down      accept queries and send pings, but never answer
+  --engine-lost N    send only pings after the first N answers of each query
   --host ADDRESS     address to listen on (default: 127.0.0.1)
   --port N           port to listen on; 0 selects a free port (default: 40009)
   --help             show this help
@@ -22,6 +25,9 @@ const schema = z.object({
   seed: z.coerce.number().int().default(1),
   latency: z.coerce.number().min(0).max(60_000).default(0),
   'bundle-bytes': z.coerce.number().int().min(1).default(bundleBytesDefault),
+  'bundle-pause': z.coerce.number().min(0).max(60_000).default(0),
+  grow: z.coerce.number().int().min(1).max(1_000).optional(),
+  'engine-lost': z.coerce.number().int().min(0).optional(),
   'engine-down': z.boolean().default(false),
   host: z.string().min(1).default('127.0.0.1'),
   port: z.coerce.number().int().min(0).max(65_535).default(40009),
@@ -56,6 +62,9 @@ function readArgs(args: readonly string[]): Record<string, unknown> {
         seed: text,
         latency: text,
         'bundle-bytes': text,
+        'bundle-pause': text,
+        grow: text,
+        'engine-lost': text,
         'engine-down': { type: 'boolean' },
         host: text,
         port: text,

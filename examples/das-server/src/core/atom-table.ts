@@ -8,7 +8,12 @@ export interface Atom {
   readonly metta: string;
   /** A symbol has no elements. */
   readonly elements: readonly Atom[];
+  /** The number of atoms that the table had before this one. */
+  readonly serial: number;
 }
+
+/** The part of a table that a search reads. */
+export type AtomSource = Pick<AtomTable, 'expressionCount' | 'find' | 'listCandidates'>;
 
 /** The expressions with one number of elements, also by the element at each position. */
 interface Index {
@@ -35,11 +40,11 @@ export class AtomTable {
     let atom = this.find(metta);
     if (atom !== undefined) return atom;
     if (typeof term === 'string') {
-      atom = { handle: computeMd5(`Symbol ${term}`), metta, elements: [] };
+      atom = { handle: computeMd5(`Symbol ${term}`), metta, elements: [], serial: this.#atoms.size };
     } else {
       const elements = term.map((element) => this.add(element));
       const handles = [expressionHash, ...elements.map(({ handle }) => handle)];
-      atom = { handle: computeMd5(handles.join(' ')), metta, elements };
+      atom = { handle: computeMd5(handles.join(' ')), metta, elements, serial: this.#atoms.size };
       this.#addToIndex(atom);
     }
     this.#atoms.set(metta, atom);
@@ -61,6 +66,16 @@ export class AtomTable {
     return elements
       .map((element, position) => (element ? (index.byElement[position]?.get(element) ?? []) : index.all))
       .reduce((shortest, list) => (list.length < shortest.length ? list : shortest));
+  }
+
+  /** Returns a view that lacks the expressions that are added later. */
+  createSnapshot(): AtomSource {
+    const { size } = this.#atoms;
+    return {
+      expressionCount: this.#expressionCount,
+      find: (metta) => this.find(metta),
+      listCandidates: (elements) => this.listCandidates(elements).filter(({ serial }) => serial < size),
+    };
   }
 
   #addToIndex(expression: Atom): void {

@@ -1,4 +1,4 @@
-import type { Atom, AtomTable } from './atom-table.js';
+import type { Atom, AtomSource } from './atom-table.js';
 import type { Term } from './metta.js';
 import { isVariable, type Query, QueryError } from './query.js';
 
@@ -22,7 +22,7 @@ export const answersPerChunk = 100;
 const stepsPerTurn = 2_000;
 
 /** Returns limits within which one pattern can match the whole table, while a product of several patterns ends early. */
-export function chooseLimits(table: AtomTable): SearchLimits {
+export function chooseLimits(table: AtomSource): SearchLimits {
   const answersMax = Math.max(100_000, table.expressionCount);
   return { answersMax, stepsMax: 10 * answersMax };
 }
@@ -32,7 +32,7 @@ export function chooseLimits(table: AtomTable): SearchLimits {
  * search without answers does not block its caller.
  * @throws QueryError if the search exceeds a limit.
  */
-export function* search(table: AtomTable, query: Query, limits: SearchLimits, wanted = Infinity): Generator<Answer[]> {
+export function* search(table: AtomSource, query: Query, limits: SearchLimits, wanted = Infinity): Generator<Answer[]> {
   const chunk: Answer[] = [];
   let answers = 0;
   let steps = 0;
@@ -56,7 +56,7 @@ const createLimitError = (limit: string): QueryError =>
   new QueryError(`The query exceeds the limit of ${limit}. Use fewer patterns, or let them share variables.`);
 
 /** Yields each extension of `partial` that meets all goals, by backtracking. It yields `undefined` for each step. */
-function* solve(table: AtomTable, [goal, ...rest]: readonly Query[], partial: Answer): Generator<Answer | undefined> {
+function* solve(table: AtomSource, [goal, ...rest]: readonly Query[], partial: Answer): Generator<Answer | undefined> {
   if (goal === undefined) {
     yield partial;
   } else if (goal.kind === 'pattern') {
@@ -76,7 +76,7 @@ function* solve(table: AtomTable, [goal, ...rest]: readonly Query[], partial: An
 }
 
 /** Returns the atom for which a symbol or an assigned variable stands. */
-function findValue(table: AtomTable, term: Term, { assignment }: Answer): Atom | undefined {
+function findValue(table: AtomSource, term: Term, { assignment }: Answer): Atom | undefined {
   if (typeof term !== 'string') return undefined;
   return isVariable(term) ? assignment.get(term) : table.find(term);
 }

@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { performance } from 'node:perf_hooks';
 import { setImmediate as yieldTurn, setTimeout as sleep } from 'node:timers/promises';
+import type { AtomSource } from '../core/atom-table.js';
 import { dropLargeBundles } from '../core/bundles.js';
 import { parseQuery } from '../core/query.js';
 import { type Answer, chooseLimits, search } from '../core/search.js';
@@ -9,13 +10,17 @@ import { formatAnswer, type Outcome, parseParameters, type QueryParameters } fro
 import type { ServerSettings } from './settings.js';
 
 /**
- * One run of a query. It only counts the answers, and repeats the search for each reader of its stream. The order is always the same, so
- * it can replay the stream without keeping any answer in memory.
+ * One run of a query. It only counts the answers, and repeats the search for each reader of its stream. The atoms and their order stay
+ * the same, so it can replay the stream without keeping any answer in memory.
  */
 export class Execution {
   readonly id = `exec-${randomBytes(16).toString('hex')}`;
   readonly #cancellation = new AbortController();
   readonly #ended: Promise<void>;
+  /** Resolves when the answers are counted, or the execution has ended. */
+  readonly #searched = Promise.withResolvers<void>();
+  #source: AtomSource | undefined;
+  #total: number | undefined;
   #outcome: Outcome | undefined;
   #parameters: QueryParameters | undefined;
 
@@ -23,7 +28,7 @@ export class Execution {
     private readonly settings: ServerSettings,
     params: unknown,
   ) {
-    this.#ended = this.#run(params);
+    this.#ended = this.#run(params).finally(this.#searched.resolve);
   }
 
   get isRunning(): boolean {
@@ -48,7 +53,7 @@ export class Execution {
   async *readMessages(signal: AbortSignal): AsyncGenerator<object> {
     const wrap = (command: string, params?: object) => ({ command, params: { execution_id: this.id, ...params } });
     yield wrap('execution_status', { status: 'running' });
-    await this.#ended;
+    await this.#searched.promise;
     let seq = 0;
     let count = 0;
     for await (const answers of this.#readChunks(signal)) {
@@ -56,12 +61,13 @@ export class Execution {
       count += answers.length;
       yield wrap('query_answers', { answers, received_count: count, seq });
     }
+    await this.#ended;
     yield wrap('execution_status', this.#outcome);
   }
 
   async #run(params: unknown): Promise<void> {
     const { signal } = this.#cancellation;
-    const { latencyMs } = this.settings;
+    const { latencyMs, engineLostAfter = Infinity } = this.settings;
     const startedMs = performance.now();
     try {
       this.#parameters = parseParameters(params);
@@ -69,6 +75,12 @@ export class Execution {
       signal.throwIfAborted();
       let count = 0;
       for await (const chunk of this.#search(this.#parameters, signal)) count += chunk.length;
+      this.#total = count;
+      if (!this.#parameters.count_flag && count > engineLostAfter) {
+        this.#searched.resolve();
+        await once(signal, 'abort');
+        signal.throwIfAborted();
+      }
       const durationMs = Math.round(performance.now() - startedMs);
       this.#outcome = { status: 'completed', duration_ms: durationMs, total_items: count };
     } catch (error) {
@@ -78,18 +90,27 @@ export class Execution {
 
   async *#readChunks(signal: AbortSignal): AsyncGenerator<unknown[]> {
     const parameters = this.#parameters;
-    if (this.#outcome?.status !== 'completed' || parameters === undefined) return;
+    if (this.#total === undefined || parameters === undefined) return;
     if (parameters.count_flag) {
-      yield [String(this.#outcome.total_items)];
+      yield [String(this.#total)];
       return;
     }
-    for await (const chunk of this.#search(parameters, signal))
-      yield chunk.map((answer) => formatAnswer(answer, parameters.populate_metta_mapping));
+    const { bundlePauseMs = 0, engineLostAfter = Infinity } = this.settings;
+    let sent = 0;
+    for await (const chunk of this.#search(parameters, signal)) {
+      if (sent >= engineLostAfter) return;
+      const answers = chunk.slice(0, engineLostAfter - sent);
+      yield answers.map((answer) => formatAnswer(answer, parameters.populate_metta_mapping));
+      sent += answers.length;
+      if (bundlePauseMs > 0 && sent % parameters.max_bundle_size === 0)
+        await sleep(bundlePauseMs, undefined, { signal });
+    }
   }
 
   async *#search(parameters: QueryParameters, signal: AbortSignal): AsyncGenerator<Answer[]> {
     const query = parseQuery(parameters.query.tokens.join(' '));
-    const { table, bundleBytesMax } = this.settings;
+    const { bundleBytesMax } = this.settings;
+    const table = (this.#source ??= this.settings.table.createSnapshot());
     const found = search(table, query, chooseLimits(table), parameters.max_answers || Infinity);
     const limits = { answers: parameters.max_bundle_size, bytesMax: bundleBytesMax };
     // A count travels as one number, so it includes the answers that would be lost.

@@ -6,6 +6,10 @@ export interface ServerSettings {
   readonly latencyMs: number;
   /** A larger bundle of answers is lost. */
   readonly bundleBytesMax: number;
+  /** The pause after each bundle (ms). @default 0 */
+  readonly bundlePauseMs?: number;
+  /** The number of answers after which the stream of a query stays silent. Counts still work. */
+  readonly engineLostAfter?: number | undefined;
 }
 
 /** The injection token of {@link ServerSettings}. */
