@@ -3,6 +3,7 @@ import { type ServerResponse, createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import process from 'node:process';
 import { S3Client } from '@aws-sdk/client-s3';
+import { startTestServer } from '@das/testing/http';
 import { objectStorageContract } from '../testing/object-storage.contract.js';
 import { S3Server } from '../testing/s3-server.js';
 import { S3ObjectStorage, parseS3Url } from './s3-storage.js';
@@ -59,6 +60,21 @@ describe('S3ObjectStorage', () => {
 });
 
 describe('a busy S3 storage', () => {
+  it.each([
+    ['a page', 200, (stalled: S3ObjectStorage) => stalled.get('o-1', 0)],
+    ['an error', 500, (stalled: S3ObjectStorage) => stalled.put('o-1', 0, new Uint8Array(1))],
+    ['a list', 200, (stalled: S3ObjectStorage) => stalled.delete('o-1')],
+  ])('gives up %s that stalls after its headers, and frees the connection', async (_, status, request) => {
+    const endpoint = await startTestServer((__, response) =>
+      response.writeHead(status, { 'content-length': 9 }).write('<'),
+    );
+    const stalled = new S3ObjectStorage({ bucket: 'das-test', prefix: '', endpoint, timeoutMs: 500 });
+    // The last requests wait until others have ended.
+    const outcomes = await Promise.allSettled(Array.from({ length: 60 }, () => request(stalled)));
+    const reason = { code: 'OBJECTS_UNAVAILABLE', message: expect.stringContaining('no complete reply within 0.5 s') };
+    expect(outcomes).toMatchObject(outcomes.map(() => ({ reason })));
+  });
+
   it('gives the SDK only requests that it can send at once, because its timeout includes the wait for a socket', async () => {
     const send = jest.spyOn(S3Client.prototype, 'send');
     const held: ServerResponse[] = [];
