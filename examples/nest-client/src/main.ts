@@ -4,7 +4,7 @@ import { NestFactory } from '@nestjs/core';
 import { AppModule } from './app.module.js';
 import { NoOriginGuard } from './no-origin.guard.js';
 
-const app = await NestFactory.create(AppModule, { forceCloseConnections: true });
+const app = await NestFactory.create(AppModule);
 app.enableShutdownHooks();
 app.useGlobalGuards(new NoOriginGuard());
 // The application has no authentication, so by default only this machine can reach it.

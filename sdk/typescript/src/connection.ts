@@ -31,6 +31,8 @@ export type HoldPurpose = 'call' | 'clean-up';
 export class Connection extends ClusterClient {
   readonly #closing = new AbortController();
   readonly #calls = new Set<AbortController>();
+  readonly #watchers = new Set<AbortController>();
+  #watchingEnd: Error | undefined;
   readonly #releases = new Condition(new AbortController().signal);
   #discoveredAt = -Infinity;
 
@@ -142,6 +144,23 @@ export class Connection extends ClusterClient {
     } finally {
       stop.abort();
     }
+  }
+
+  /** Like {@link stream}, for a stream that only shows a state, and that can stay open for hours. {@link endWatching} aborts it. */
+  watch<T>(signal: AbortSignal | undefined, read: (signal: AbortSignal) => AsyncIterable<T>): AsyncGenerator<T, void> {
+    return this.stream(signal, (stop) => {
+      if (this.#watchingEnd) throw this.#watchingEnd;
+      const watcher = new AbortController();
+      this.#watchers.add(watcher);
+      stop.addEventListener('abort', () => this.#watchers.delete(watcher));
+      return read(AbortSignal.any([stop, watcher.signal]));
+    });
+  }
+
+  /** Aborts the present and all later streams of {@link watch}. Other calls continue. */
+  endWatching(reason: Error): void {
+    this.#watchingEnd = reason;
+    for (const watcher of this.#watchers) watcher.abort(reason);
   }
 
   /** Creates one job, even if several nodes get the request. @throws ProblemError, NoClusterError. */

@@ -14,6 +14,7 @@ interface JobOwner {
   readonly clock: Clock;
   run<T>(signal: AbortSignal | undefined, work: (stop: AbortController) => Promise<T>): Promise<T>;
   stream<T>(signal: AbortSignal | undefined, read: (signal: AbortSignal) => AsyncIterable<T>): AsyncGenerator<T, void>;
+  readonly watch: JobOwner['stream'];
   warn(message: string): void;
 }
 
@@ -64,10 +65,10 @@ export class Job<Result = unknown> {
    * Yields the current progress, then each change, and at last the end of the job, also if it has failed. Without a change, the progress
    * is repeated every 15 s. Leaving the loop does not affect the job.
    * @example from(job.progress()).pipe(map((data) => ({ data }))) // The result of a method with Nest's decorator Sse
-   * @throws ProblemError, NoClusterError.
+   * @throws ProblemError, NoClusterError; ServiceUnavailableException when a Nest application shuts down.
    */
   progress({ signal }: CallOptions = {}): AsyncGenerator<JobProgress, void> {
-    return this.#owner.stream(signal, (stop) => new ProgressReader(this.#source, this.#owner.clock, stop).read());
+    return this.#owner.watch(signal, (stop) => new ProgressReader(this.#source, this.#owner.clock, stop).read());
   }
 
   /**

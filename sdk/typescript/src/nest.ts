@@ -1,11 +1,13 @@
 /** The entry point `@das-node/client/nest`. */
 import {
+  type BeforeApplicationShutdown,
   type DynamicModule,
   type FactoryProvider,
   Inject,
   Module,
   type ModuleMetadata,
   type OnApplicationShutdown,
+  ServiceUnavailableException,
 } from '@nestjs/common';
 import { Das } from './index.js';
 import { JobEndedHandlers } from './nest/job-ended-handlers.js';
@@ -33,7 +35,7 @@ export interface DasModuleAsyncOptions
 
 /** Provides {@link Das} to all modules of an application. It connects at the start, and closes the client at the shutdown. */
 @Module({ imports: [RunningListenersModule], providers: [PoolStarter, JobEndedHandlers] })
-export class DasModule implements OnApplicationShutdown {
+export class DasModule implements BeforeApplicationShutdown, OnApplicationShutdown {
   constructor(@Inject(Das) private readonly das: Das) {}
 
   /** Without options, the module finds the cluster as `connect` does. */
@@ -62,6 +64,17 @@ export class DasModule implements OnApplicationShutdown {
   /** Like {@link registerPool}, with the options of the pool from a factory. */
   static registerPoolAsync(options: AsyncPoolOptions): DynamicModule {
     return createPoolModule(options);
+  }
+
+  /** After this hook, Nest waits for all open responses. A stream of progress would stay open for as long as its job runs. */
+  async beforeApplicationShutdown(): Promise<void> {
+    // A test may have replaced the client.
+    if (!(this.das instanceof Das)) return;
+    const reason = new ServiceUnavailableException('The application is shutting down, and the job continues');
+    const connection = Das.getConnection(this.das);
+    connection.endWatching(reason);
+    // The server closes only the connections that are idle by then, and keeps the others alive after their response.
+    await new Promise<void>((resolve) => connection.clock.callAfter(0, resolve));
   }
 
   onApplicationShutdown(): Promise<void> {

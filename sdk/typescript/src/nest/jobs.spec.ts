@@ -1,9 +1,14 @@
+import { once } from 'node:events';
+import { Agent, type IncomingMessage, type Server, get } from 'node:http';
+import { text } from 'node:stream/consumers';
 import { Controller, Injectable, Module, Param, Sse } from '@nestjs/common';
 import { Test } from '@nestjs/testing';
 import { from, map } from 'rxjs';
 import request from 'supertest';
 import { type EndedJobView, Fail, isRepeat } from '../index.js';
 import { DasModule, InjectJobs, type Jobs, OnJobEnded } from '../nest.js';
+
+const gate = Promise.withResolvers<void>();
 
 @Injectable()
 class Rows {
@@ -15,6 +20,10 @@ class Rows {
   charge(fails: 'never' | 'at first'): boolean {
     if (fails === 'at first' && !isRepeat()) throw new Error('declined');
     return isRepeat();
+  }
+
+  hold(_item: number): Promise<void> {
+    return gate.promise;
   }
 
   merge(one: number, other: number): number {
@@ -34,6 +43,12 @@ class ImportsController {
   @Sse(':id')
   async follow(@Param('id') id: string) {
     const job = await this.jobs.get('save', id);
+    return from(job.progress()).pipe(map((data) => ({ data })));
+  }
+
+  @Sse(':id/held')
+  async followHeld(@Param('id') id: string) {
+    const job = await this.jobs.get('hold', id);
     return from(job.progress()).pipe(map((data) => ({ data })));
   }
 
@@ -68,10 +83,28 @@ describe('the jobs of a provider without a cluster', () => {
   it('send their progress as server-sent events, and an unknown job gets 404', async () => {
     const { app, controller } = await start();
     const job = await controller.jobs.submit('save', [{ id: 1 }]);
-    const { text } = await request(app.getHttpServer()).get(`/${job.id}`).expect(200);
-    expect(text).toContain('data: {"state":"succeeded","done":1,"failed":0,"total":1}');
+    const reply = await request(app.getHttpServer()).get(`/${job.id}`).expect(200);
+    expect(reply.text).toContain('data: {"state":"succeeded","done":1,"failed":0,"total":1}');
     await request(app.getHttpServer()).get('/j-aaaaaaaaaa').expect(404);
     await app.close();
+  });
+
+  it('end the streams of their progress at a shutdown, and continue', async () => {
+    const { app, controller } = await start();
+    const server = (await app.listen(0, '127.0.0.1')) as Server;
+    server.keepAliveTimeout = 3_600_000;
+    const job = await controller.jobs.submit('hold', [1]);
+    // Unlike `fetch`, this client keeps its connection for as long as the server does.
+    const agent = new Agent({ keepAlive: true });
+    const url = `${await app.getUrl()}/${job.id}/held`;
+    const [response] = (await once(get(url, { agent }), 'response')) as [IncomingMessage];
+    const events = text(response);
+    const serverClosed = once(server, 'close');
+    const closed = app.close();
+    expect(await events).toMatch(/"state":"\w+".*event: error.*shutting down/s);
+    await serverClosed;
+    gate.resolve();
+    await closed;
   });
 
   it('tell an item that it is a repeat, and count it if it can have effects', async () => {
