@@ -17,9 +17,10 @@ export const telemetryConfig = z.object({
     .meta({ topic: 'watch' }),
   OTEL_EXPORTER_OTLP_ENDPOINT: z
     .string()
-    .regex(/^https?:\/\/\S+$/, 'expected http://host:port')
     .optional()
-    .describe('URL of the OpenTelemetry collector that receives traces, metrics and logs (OTLP). Default: no export.'),
+    .describe(
+      'URL of the OpenTelemetry collector that receives traces, metrics and logs (OTLP). With OTEL_EXPORTER_OTLP_PROTOCOL=grpc, it can also be host:port, which uses TLS unless OTEL_EXPORTER_OTLP_INSECURE is true. Default: no export.',
+    ),
   OTEL_METRIC_EXPORT_INTERVAL: integerSetting(
     { min: 100, max: 3_600_000, default: 15_000 },
     'Interval between exports of metrics (ms).',

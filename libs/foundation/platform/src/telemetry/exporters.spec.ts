@@ -21,6 +21,11 @@ describe('the export of OpenTelemetry data', () => {
     [{ OTEL_EXPORTER_OTLP_ENDPOINT, OTEL_SDK_DISABLED: 'true' }, []],
     [{ OTEL_EXPORTER_OTLP_LOGS_ENDPOINT: 'https://a/logs' }, ['logs']],
     [{ OTEL_TRACES_EXPORTER: 'zipkin, console' }, ['traces']],
+    [
+      { OTEL_EXPORTER_OTLP_ENDPOINT: 'collector:4317', OTEL_EXPORTER_OTLP_PROTOCOL: 'grpc' },
+      ['traces', 'metrics', 'logs'],
+    ],
+    [{ OTEL_EXPORTER_OTLP_LOGS_ENDPOINT: 'unix:///run/otel', OTEL_EXPORTER_OTLP_LOGS_PROTOCOL: 'grpc' }, ['logs']],
     [{}, []],
   ])('follows %j', (env, signals) => {
     expect((['traces', 'metrics', 'logs'] as const).filter((signal) => isExported(env, signal))).toEqual(signals);
@@ -33,6 +38,8 @@ describe('the export of OpenTelemetry data', () => {
 
   it.each([
     [{ OTEL_EXPORTER_OTLP_PROTOCOL: 'udp' }, 'expected one of http/protobuf, http/json, grpc (given: "udp")'],
+    [{ OTEL_EXPORTER_OTLP_ENDPOINT: 'collector:4317' }, 'expected http://host:port'],
+    [{ OTEL_EXPORTER_OTLP_ENDPOINT: 'collector:x', OTEL_EXPORTER_OTLP_PROTOCOL: 'grpc' }, 'or host:port'],
     [{ OTEL_METRICS_EXPORTER: 'zipkin' }, 'OTEL_METRICS_EXPORTER: expected one of otlp, console'],
     [{ OTEL_METRICS_EXPORTER: 'prometheus' }, 'set DAS_METRICS_PORT'],
   ])('is refused for %j', (env, message) => {

@@ -20,9 +20,13 @@ export function isExported(env: Env, signal: Signal): boolean {
   if (env['OTEL_SDK_DISABLED']?.toLowerCase() === 'true' || env[exporter] === 'none') return false;
   const endpoints = [`OTEL_EXPORTER_OTLP_${name}_ENDPOINT`, 'OTEL_EXPORTER_OTLP_ENDPOINT'];
   if (![exporter, ...endpoints].some((variable) => env[variable])) return false;
-  for (const variable of [...endpoints, 'OTEL_EXPORTER_ZIPKIN_ENDPOINT']) checkUrl(variable, env[variable]);
-  for (const variable of [`OTEL_EXPORTER_OTLP_${name}_PROTOCOL`, 'OTEL_EXPORTER_OTLP_PROTOCOL'])
-    checkChoice(variable, env[variable], protocols);
+  const protocolVariables = [`OTEL_EXPORTER_OTLP_${name}_PROTOCOL`, 'OTEL_EXPORTER_OTLP_PROTOCOL'];
+  for (const variable of protocolVariables) checkChoice(variable, env[variable], protocols);
+  // The variable of the signal wins. The general one may be meant for another protocol.
+  const endpoint = endpoints.find((variable) => env[variable]);
+  const protocol = protocolVariables.map((variable) => env[variable]).find(Boolean);
+  if (endpoint) checkUrl(endpoint, env[endpoint], protocol);
+  checkUrl('OTEL_EXPORTER_ZIPKIN_ENDPOINT', env['OTEL_EXPORTER_ZIPKIN_ENDPOINT']);
   const exporters = signal === 'traces' ? ['otlp', 'zipkin', 'console'] : ['otlp', 'console'];
   for (const given of env[exporter]?.split(',') ?? []) checkChoice(exporter, given.trim(), exporters);
   return true;
@@ -31,10 +35,13 @@ export function isExported(env: Env, signal: Signal): boolean {
 /** Loads the SDK. Call it only if a signal is exported, because it needs time and memory (ADR 22). */
 export const loadSdk = (): Promise<typeof Sdk> => import('./sdk.js');
 
-function checkUrl(variable: string, url: string | undefined): void {
+function checkUrl(variable: string, given: string | undefined, protocol?: string): void {
+  if (!given) return;
+  const isGrpc = protocol === 'grpc';
+  const url = isGrpc && !given.includes('://') ? `https://${given}` : given;
+  if ((isGrpc ? /^(?:https?|unix):/ : /^https?:/).test(url) && URL.canParse(url)) return;
   // The message omits the URL, because it may contain a password.
-  if (url && !(/^https?:/.test(url) && URL.canParse(url)))
-    throw new ConfigError([{ variable, message: 'expected http://host:port' }]);
+  throw new ConfigError([{ variable, message: `expected http://host:port${isGrpc ? ', or host:port' : ''}` }]);
 }
 
 function checkChoice(variable: string, given: string | undefined, choices: readonly string[]): void {

@@ -14,6 +14,7 @@ import { NodeSDK, type NodeSDKConfiguration } from '@opentelemetry/sdk-node';
 import { RandomIdGenerator, type ReadableSpan, type TracerProvider } from '@opentelemetry/sdk-trace';
 import { setTimeout as wait } from 'node:timers/promises';
 import type { ServiceIdentity } from '../service-identity.js';
+import { createMetricReaders } from './metric-readers.js';
 
 const scope = 'das-node';
 /** Maximum time for the last export (ms), so that an unresponsive collector does not delay the shutdown. */
@@ -70,9 +71,8 @@ const createResource = ({ node, service }: ServiceIdentity) =>
 
 /** Starts to export the metrics of a service, every `intervalMs`. */
 export function exportMetrics(identity: ServiceIdentity, intervalMs: number): Export & { readonly meter: Meter } {
-  // The SDK reads the interval only from the environment, and has another default.
-  process.env['OTEL_METRIC_EXPORT_INTERVAL'] = String(intervalMs);
-  const sdk = startSdk(identity, { spanProcessors: [], logRecordProcessors: [] });
+  const metricReaders = createMetricReaders(process.env, intervalMs);
+  const sdk = startSdk(identity, { metricReaders, spanProcessors: [], logRecordProcessors: [] });
   const meter = metrics.getMeter(scope);
   releaseGlobals();
   return { ...sdk, meter };
