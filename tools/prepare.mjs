@@ -106,6 +106,12 @@ export async function runStep(what, file, args, everyMs = progressEveryMs) {
 }
 
 async function installPackages() {
+  // npm omits this file from a Git dependency, which only its script `prepare` turns into a package.
+  if (!existsSync(join(root, 'package-lock.json')))
+    fail(
+      `error: ${root} has the sources of DAS Node, but was not built at its installation`,
+      'hint: install it again with npm and without --ignore-scripts, or run `npm run package` in a clone and install that file',
+    );
   const lockText = readFileSync(join(root, 'package-lock.json'), 'utf8');
   const stamp = sha256(lockText);
   if (readText(stampFile) === stamp) return;
