@@ -49,7 +49,7 @@ it('stops exporting a gauge that has no sample any more, and still exports an un
 });
 
 it('reaches a collector for gRPC whose address has no scheme', async () => {
-  await using collector = createServer();
+  await using collector = createServer().on('stream', (stream) => stream.on('error', () => undefined));
   await once(collector.listen(0, '127.0.0.1'), 'listening');
   const env = {
     OTEL_EXPORTER_OTLP_ENDPOINT: `127.0.0.1:${(collector.address() as AddressInfo).port}`,

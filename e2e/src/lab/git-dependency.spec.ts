@@ -16,7 +16,8 @@ const buildMs = 1_800_000;
 it(
   'a project that depends on the repository has a `das` for a user who cannot write there',
   async () => {
-    const [project, home] = [createTestFolder(), createTestFolder()];
+    const project = createTestFolder();
+    const home = createTestFolder();
     writeFileSync(join(project, 'package.json'), '{}');
     const install = `chmod 755 . && npm install --prefer-offline "git+file://$0#$(git -C "$0" rev-parse HEAD)"`;
     const env = { ...process.env, NODE_ENV: undefined, NODE_OPTIONS: undefined };
