@@ -69,6 +69,19 @@ describe('access', () => {
     await as(eve).get(`/v1/jobs/${id}`).expect(200);
   });
 
+  it.each([
+    ['ann', 'cancelled by its owner'],
+    ['eve', 'cancelled by eve'],
+  ])('names who has cancelled a job: %s', async (user, message) => {
+    const submitted = await as(await create('ann', ['submit']))
+      .post('/v1/jobs')
+      .send(script);
+    const { body } = await as(await create(user, ['operate'])).post(
+      `/v1/jobs/${(submitted.body as { id: string }).id}/cancel`,
+    );
+    expect(body).toMatchObject({ failure: { message } });
+  });
+
   it.each([{ network: true }, { read: ['/srv'] }, { write: ['/srv'] }, { venv: '/srv/venv' }])(
     'needs a scope for %j',
     async (option) => {

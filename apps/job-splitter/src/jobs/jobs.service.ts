@@ -9,6 +9,7 @@ import {
   changeableFields,
   deleteJob,
   getOption,
+  getOwner,
   isJobEnded,
   limits,
   listJobs,
@@ -123,8 +124,10 @@ export class JobsService {
    * @throws Fault JOB_ENDED if it succeeded or failed; JOB_NOT_FOUND.
    */
   async cancel(id: string, caller?: Caller, graceMs = stopGraceMs): Promise<JobView> {
-    const job = await this.store.resolve(id);
-    const request = { job, reason: 'cancelled by its owner', graceMs };
+    const { spec } = (await this.store.readJobOrPlaceholder(id)).record;
+    const { job } = spec;
+    const who = caller === undefined || caller.user === getOwner(spec) ? 'its owner' : caller.user;
+    const request = { job, reason: `cancelled by ${who}`, graceMs };
     const ended = this.signals.expect(job);
     try {
       const { body } = await this.store.ask(cancelJob, request);
