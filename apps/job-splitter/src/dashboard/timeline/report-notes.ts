@@ -164,12 +164,17 @@ function describeSlowNodes(timeline: StoredTimeline, { nodes, slotMs }: Facts): 
   });
 }
 
-function describeTail({ endedAt }: StoredTimeline, { shares, slots, slotMs, wallMs }: Facts): ReportNote[] {
+function describeTail(
+  { startedAt, endedAt, spans }: StoredTimeline,
+  { shares, slots, slotMs, wallMs }: Facts,
+): ReportNote[] {
   const ms = shares.find(({ kind }) => kind === 'tail')?.ms ?? 0;
   if (endedAt === undefined || slots < 2 || ms < costShare * slotMs) return [];
   const aloneMs = Math.min(wallMs, ms / (slots - 1));
   const text = `The last items ran alone for ${formatDuration(aloneMs)}. Put long items first, or divide them into smaller ones.`;
-  return [{ text, from: endedAt - aloneMs, to: endedAt }];
+  const toEnd = (i: number): number => (spans.kind[i] === 'map' ? (spans.start[i] ?? 0) + (spans.ms[i] ?? 0) : 0);
+  const to = startedAt + spans.kind.reduce((last, _, i) => Math.max(last, toEnd(i)), 0);
+  return [{ text, from: to - aloneMs, to }];
 }
 
 function describeStarts({ shares, slotMs }: Facts): ReportNote[] {

@@ -25,7 +25,7 @@ describe('the report of a job', () => {
     const first = ran('node-1', 0, 100, 400, { phases: [5, 50, 20, 200] });
     const second = ran('node-1', 0, 500, 800, { phases: [5, 0, 40, 260] });
     const report = createJobReport(1_000, [first, second]);
-    expect(toShares(report)).toEqual({ code: 460, start: 50, fetch: 60, commit: 30, idle: 200, tail: 200 });
+    expect(toShares(report)).toEqual({ code: 460, start: 50, fetch: 60, commit: 30, idle: 400 });
     expect(report).toMatchObject({ slots: 1, wallMs: 1_000, slotMs: 1_000, speedUp: 0.46 });
   });
 
@@ -170,6 +170,15 @@ describe('the notes of a report', () => {
   it('state how long the last items ran alone', () => {
     const report = createJobReport(6_000, [ran('node-1', 0, 0, 5_000), ran('node-1', 1, 0, 6_000)]);
     expect(toTexts(report)[0]).toMatch(/^The last items ran alone for 1\.0 s\./);
+  });
+
+  it('do not blame the last items for slots that another job has taken, or for a long step', () => {
+    const shared = Array.from({ length: 90 }, (_, i) =>
+      i < 4 ? ran('node-1', i, 0, 1_000, { item: 10 * i }) : ran('node-1', 0, 1_000 * (i - 3), 1_000 * (i - 2)),
+    );
+    expect(toTexts(createJobReport(87_000, shared))).toEqual([]);
+    const gather = ran('node-1', 0, 1_000, 9_000, { kind: 'gather', out: 'step' });
+    expect(toTexts(createJobReport(9_000, [...even, gather]))).toEqual([]);
   });
 
   it('state the share of the time that started workers', () => {

@@ -40,15 +40,17 @@ function selectSlowest(nodes: Report['nodes']): Pick<Report, 'nodes' | 'moreNode
 type Use = SlotUse & { readonly running: number };
 
 /** Adds the time of running attempts. A slot with a running attempt would otherwise seem to be idle. */
-function addRunning({ spans, slots, use }: StoredTimeline, wallMs: number): Use[] {
-  const uses = new Map(use.map((slot) => [`${slot.node} ${slot.slot}`, { ...slot, running: 0 }]));
+function addRunning({ spans, slots, use, endedAt }: StoredTimeline, wallMs: number): Use[] {
+  // Which items are the last ones is known only at the end.
+  const toUse = (slot: SlotUse): Use => ({ ...slot, running: 0, tail: endedAt === undefined ? 0 : slot.tail });
+  const uses = new Map(use.map((slot) => [`${slot.node} ${slot.slot}`, toUse(slot)]));
   spans.out.forEach((out, i) => {
     const [node, slot] = slots[spans.lane[i] ?? 0] ?? [];
     if (out !== 'running' || node === undefined || slot === undefined) return;
-    const before = uses.get(`${node} ${slot}`) ?? { ...createEmptyUse(), node, slot, tail: wallMs, running: 0 };
-    const ms = Math.min(before.tail, spans.ms[i] ?? 0);
-    // `tail` is the idle time after the last attempt of a slot. This slot still runs an attempt, so its `tail` is 0.
-    uses.set(`${node} ${slot}`, { ...before, running: before.running + ms, tail: 0 });
+    const before = uses.get(`${node} ${slot}`) ?? { ...createEmptyUse(), node, slot, running: 0 };
+    const usedMs = kinds.reduce((sum, kind) => (kind === 'idle' ? sum : sum + before[kind]), before.running);
+    const ms = Math.max(0, Math.min(wallMs * (before.slots ?? 1) - usedMs, spans.ms[i] ?? 0));
+    uses.set(`${node} ${slot}`, { ...before, running: before.running + ms });
   });
   return [...uses.values()];
 }

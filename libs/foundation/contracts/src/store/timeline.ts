@@ -15,7 +15,7 @@ export const slotUseSchema = z.object({
   start: z.number(),
   fetch: z.number(),
   commit: z.number(),
-  tail: z.number().describe('time after the last attempt'),
+  tail: z.number().describe('time after the last attempt, while the last items of the job ran'),
   attempts: z.int().describe('committed attempts'),
   items: z.int(),
 });

@@ -11,6 +11,27 @@ function findCode({ from, to, phases }: SlotAttempt): { readonly from: number; r
   return { from: codeFrom, to: Math.min(to, codeFrom + run) };
 }
 
+/** The period in which the last items of a job ran, and no further item waited for a slot. */
+interface Tail {
+  readonly from: number;
+  readonly to: number;
+}
+
+/**
+ * Returns the period from the start of the last part with items to the end of all items. Before it, a slot without an attempt served
+ * another job, or a limit held the job back. After it, only steps such as `gather` ran. A repeated attempt does not move its start.
+ */
+export function findTail(attempts: readonly SlotAttempt[]): Tail {
+  const starts = new Map<number, number>();
+  let to = 0;
+  for (const attempt of attempts) {
+    if (attempt.kind !== 'map') continue;
+    starts.set(attempt.item, Math.min(attempt.from, starts.get(attempt.item) ?? Infinity));
+    to = Math.max(to, attempt.to);
+  }
+  return { from: [...starts.values()].reduce((last, from) => Math.max(last, from), 0), to };
+}
+
 /**
  * Adds up what one slot did between `since` and `until`. Each moment counts once, even if two attempts overlap. `attempts` contains the
  * attempts of the slot, in any order.
@@ -18,7 +39,12 @@ function findCode({ from, to, phases }: SlotAttempt): { readonly from: number; r
  * one. Each of these phases gets at most its measured duration.
  * Any time that is left counts as idle. If the first attempt was lost with its node, this time counts as unavailable instead.
  */
-export function measureSlot(attempts: readonly SlotAttempt[], since: number, until: number): SlotUse | undefined {
+export function measureSlot(
+  attempts: readonly SlotAttempt[],
+  since: number,
+  until: number,
+  tail: Tail,
+): SlotUse | undefined {
   const sorted = [...attempts].sort((a, b) => a.from - b.from || a.to - b.to);
   const [first] = sorted;
   if (first === undefined) return undefined;
@@ -55,7 +81,10 @@ export function measureSlot(attempts: readonly SlotAttempt[], since: number, unt
     if (attempt.kind === 'map') addItems(use, attempt);
     if (before === undefined || attempt.to >= before.to) before = attempt;
   }
-  divide(until, [['commit', getCommitMs()], ...getRestKinds([['tail', Infinity]])]);
+  divide(at + getCommitMs(), [['commit', Infinity]]);
+  divide(tail.from, getRestKinds([]));
+  divide(tail.to, getRestKinds([['tail', Infinity]]));
+  divide(until, getRestKinds([]));
   return use;
 }
 

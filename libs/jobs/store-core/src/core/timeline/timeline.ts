@@ -8,7 +8,7 @@ import {
 } from '@das/contracts';
 import { type NodeId } from '@das/kernel';
 import { type SlotAttempt, placeAttempts } from './slot-attempts.js';
-import { measureSlot } from './slot-use.js';
+import { findTail, measureSlot } from './slot-use.js';
 
 export type StoredTimeline = ReplyOf<typeof readTimeline>;
 type Slot = StoredTimeline['slots'][number];
@@ -42,8 +42,9 @@ export function createTimeline(
   const attempts = placeAttempts(ended);
   const slots = listSlots(attempts);
   const bySlot = Map.groupBy(attempts, toSlotKey);
+  const tail = findTail(attempts);
   const use = slots.map(([node, slot]) => {
-    return measureSlot(bySlot.get(toSlotKey({ node, slot })) ?? [], times.startedAt, times.endedAt ?? times.now);
+    return measureSlot(bySlot.get(toSlotKey({ node, slot })) ?? [], times.startedAt, times.endedAt ?? times.now, tail);
   });
   const shown = attempts.filter((attempt) => attempt.to >= from && attempt.from <= to);
   return {
