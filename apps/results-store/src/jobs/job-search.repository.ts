@@ -57,6 +57,7 @@ export class JobSearchRepository {
     const { limit } = request;
     const began = await readClock(this.db);
     if (request.lastEnded === true) return { rows: (await findLastEnded(this.db, limit)).map(toRow), now: began };
+    if (request.retryOf !== undefined) return { rows: (await findRetries(this.db, request)).map(toRow), now: began };
     const filter = toFilter(request);
     const rows: Row[] = [];
     let position: Position | undefined = findStart(request);
@@ -164,6 +165,16 @@ const selectRows = (jobs: Builder, count: number, order: Sql): Sql => sql`
 function findLastEnded(db: Database, count: number): Promise<Row[]> {
   const jobs = selectJobs(db).andWhere('finished_at is not null').orderBy('finished_at', 'DESC');
   return db.query<Row>(selectRows(jobs, count, sql`j.finished_at desc`));
+}
+
+/** `input_of` has an index, but names the first job of a chain of resubmissions. Only the spec names the direct predecessor. */
+function findRetries(db: Database, { retryOf, owner, limit }: Request): Promise<Row[]> {
+  const jobs = selectJobs(db)
+    .andWhere('input_of = (select coalesce(b.input_of, b.no) from jobs b where b.id = :retryOf)', { retryOf })
+    .andWhere('strpos(spec, :field) > 0', { field: `"of":${JSON.stringify(retryOf)}` })
+    .orderBy('no', 'DESC');
+  if (owner !== undefined) jobs.andWhere('owner = :owner', { owner });
+  return db.query<Row>(selectRows(jobs, limit, sql`j.no desc`));
 }
 
 async function readClock(db: Database): Promise<number> {

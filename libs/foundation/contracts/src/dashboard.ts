@@ -75,6 +75,9 @@ export const listJobRows = defineOperation(
     owner: z.string().max(64).optional().describe('only jobs of this user'),
     groups: z.array(jobGroupSchema).max(5).default([]).describe('empty: all jobs'),
     running: z.array(jobIdSchema).max(10_000).default([]).describe('jobs that use slots'),
+    retryOf: jobIdSchema
+      .optional()
+      .describe('returns the resubmissions of this job. Only `limit` and `owner` apply too'),
     lastEnded: z
       .boolean()
       .optional()

@@ -24,6 +24,7 @@ export * from './nodes/local-report.js';
 export * from './nodes/new-options.js';
 export * from './values/node-limits.js';
 export * from './values/hosts.js';
+export * from './values/part-filter.js';
 export * from './values/placement.js';
 export * from './api/permitted-limits.js';
 export * from './values/output/command-outcome.js';

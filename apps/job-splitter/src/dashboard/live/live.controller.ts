@@ -1,6 +1,6 @@
 import { Controller, Inject, Res } from '@nestjs/common';
 import { type MissingServices, type RequestOf, api } from '@das/contracts';
-import type { Cancel, Clock } from '@das/kernel';
+import type { Cancel, Clock, JobId } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK } from '@das/platform';
 import type { Response } from 'express';
@@ -20,6 +20,8 @@ import { type Identity, getCaller, getVisibleOwner } from '../../shared/caller.j
  * connection lost.
  */
 const stillHereMs = 5_000;
+/** Number of resubmissions to which the page of a job links. */
+const retriesMax = 3;
 
 /** The data of the web page: one stream of changes, and the history of the cluster. */
 @Controller()
@@ -110,6 +112,17 @@ export class LiveController {
     return this.state.listRows({ groups, ...filter, owner: getVisibleOwner(caller) });
   }
 
+  @Serves(api.listRetries)
+  listRetries({ job }: RequestOf<typeof api.listRetries>, @Res({ passthrough: true }) { req }: Response) {
+    const caller = getCaller(req);
+    return this.state.listRows({
+      groups: [],
+      limit: retriesMax,
+      retryOf: job as JobId,
+      owner: getVisibleOwner(caller),
+    });
+  }
+
   @Serves(api.summarizeJobs)
   async summarizeJobs({ hours }: RequestOf<typeof api.summarizeJobs>, { caller }: Call) {
     const summary = await this.state.getSummary(getVisibleOwner(caller));
@@ -129,13 +142,19 @@ function restrictState(state: LiveStateService, owners: OwnersService, caller: I
       return { ...cluster, alerts: await owners.filter(caller, cluster.alerts) };
     },
     async getLiveJobs() {
-      const [{ now, rows: all }, { counts }] = await Promise.all([state.getLiveJobs(), state.getSummary(owner)]);
+      const [{ now, rows: all, counts: total }, { counts }] = await Promise.all([
+        state.getLiveJobs(),
+        state.getSummary(owner),
+      ]);
       const rows = (
         await owners.filter(
           caller,
           all.map((row) => ({ job: row.id, row })),
         )
       ).map(({ row }) => row);
+      // The event has room for only some of the open jobs. The caller's own may be among the others.
+      const listed = all.filter(({ state }) => state === 'running' || state === 'waiting').length;
+      if (listed < total.running + total.waiting) return { now, rows, counts };
       const count = (group: string): number => rows.filter((row) => row.state === group).length;
       return { now, rows, counts: { ...counts, running: count('running'), waiting: count('waiting') } };
     },

@@ -72,9 +72,9 @@ export class EventsController {
   }
 
   @Serves(api.listLogLines)
-  async listLogLines({ job: id, after, limit }: RequestOf<typeof api.listLogLines>) {
+  async listLogLines({ job: id, ...query }: RequestOf<typeof api.listLogLines>) {
     const { job } = (await this.store.readJob(id)).record.spec;
-    return collectLines(this.stream.readStoredEvents(job, logKinds, after), { after, limit });
+    return collectLines(this.stream.readStoredEvents(job, logKinds, query.after), query);
   }
 
   @Serves(api.getLogs)

@@ -21,6 +21,21 @@ async function* events(count: number, after = 0, padding = ''): AsyncGenerator<L
 const texts = ({ lines }: { lines: { text: string }[] }): string[] => lines.map(({ text }) => text);
 
 describe('collectLines', () => {
+  it.each([
+    [{ search: '1A' }, ['1a']],
+    [{ search: '1A', after: 0 }, ['1a']],
+    [{ search: 'a', stream: 'stderr' }, ['2a', '4a']],
+    [{ search: '3', node: 'n', part: '1' }, ['3a', '3b']],
+    [{ search: '3', part: 'map:0-1' }, ['3a', '3b']],
+    [{ node: 'other' }, []],
+    [{ part: '2' }, []],
+  ] as const)('applies the filter %j to the whole log, before the limit', async (filter, found) => {
+    const page = await collectLines(events(5), { limit: 2, ...filter });
+    expect(texts(page)).toEqual(found);
+    expect(page.omitted).toEqual(0);
+    expect(page.next).toEqual(5);
+  });
+
   it('returns the newest lines first, and counts the older ones', async () => {
     const found = await collectLines(events(10), { after: undefined, limit: 3 });
     expect(texts(found)).toEqual(['9b', '10a', '10b']);

@@ -1,27 +1,32 @@
-import { type JobEvent, type LogLine, type LogLines, limits } from '@das/contracts';
+import {
+  type JobEvent,
+  type LogLine,
+  type LogLines,
+  type RequestOf,
+  type api,
+  limits,
+  matchesPart,
+} from '@das/contracts';
 import type { LoggedEvent } from '@das/messaging';
 import { takeFittingJson } from '@das/store-core';
 
-interface Range {
-  /** Position of the last event that the client has, or undefined for the newest lines. */
-  readonly after: number | undefined;
-  readonly limit: number;
-}
+type Query = Omit<RequestOf<typeof api.listLogLines>, 'job'>;
 
 /**
- * Converts log events to lines. If `after` is undefined, returns the newest lines and the number of older ones. Otherwise returns the lines
- * after this position. The reply always fits into one message, so it can have fewer lines than `limit`.
+ * Converts log events to the lines that match the query. If `after` is undefined, returns the newest lines and the number of older ones.
+ * Otherwise returns the lines after this position. The reply always fits into one message, so it can have fewer lines than `limit`.
  */
-export function collectLines(events: AsyncIterable<LoggedEvent>, { after, limit }: Range): Promise<LogLines> {
-  return after === undefined ? collectNewest(events, limit) : collectAfter(events, after, limit);
+export function collectLines(events: AsyncIterable<LoggedEvent>, query: Query): Promise<LogLines> {
+  return query.after === undefined ? collectNewest(events, query) : collectAfter(events, query.after, query);
 }
 
-async function collectNewest(events: AsyncIterable<LoggedEvent>, limit: number): Promise<LogLines> {
+async function collectNewest(events: AsyncIterable<LoggedEvent>, query: Query): Promise<LogLines> {
+  const { limit } = query;
   let lines: LogLine[] = [];
   let next = 0;
   let count = 0;
   for await (const { seq, event } of events) {
-    const added = toLines(event);
+    const added = toLines(event, query);
     lines.push(...added);
     count += added.length;
     next = seq;
@@ -36,14 +41,14 @@ async function collectNewest(events: AsyncIterable<LoggedEvent>, limit: number):
  * Never separates the lines of one event, even if they exceed `limit` or a page. So a client that continues at `next` gets every line once.
  * Executors keep each event small enough for one message.
  */
-async function collectAfter(events: AsyncIterable<LoggedEvent>, after: number, limit: number): Promise<LogLines> {
+async function collectAfter(events: AsyncIterable<LoggedEvent>, after: number, query: Query): Promise<LogLines> {
   const lines: LogLine[] = [];
   let next = after;
   let bytes = 0;
   for await (const { seq, event } of events) {
-    const added = toLines(event);
+    const added = toLines(event, query);
     bytes += Buffer.byteLength(JSON.stringify(added));
-    const isFull = lines.length >= limit || (lines.length > 0 && bytes > limits.pageBytesMax);
+    const isFull = lines.length >= query.limit || (lines.length > 0 && bytes > limits.pageBytesMax);
     if (isFull) return { lines, next, omitted: 0, more: true };
     lines.push(...added);
     next = seq;
@@ -51,8 +56,12 @@ async function collectAfter(events: AsyncIterable<LoggedEvent>, after: number, l
   return { lines, next, omitted: 0, more: false };
 }
 
-function toLines(event: JobEvent): LogLine[] {
+function toLines(event: JobEvent, query: Query): LogLine[] {
   if (event.event !== 'log') return [];
   const { at, node, part, attempt, stream } = event;
-  return event.lines.map((text) => ({ at, node, part, attempt, err: stream === 'stderr', text }));
+  if ((query.node ?? node) !== node || (query.stream ?? stream) !== stream || !matchesPart(part, query.part ?? ''))
+    return [];
+  const search = query.search?.toLowerCase();
+  const lines = search === undefined ? event.lines : event.lines.filter((text) => text.toLowerCase().includes(search));
+  return lines.map((text) => ({ at, node, part, attempt, err: stream === 'stderr', text }));
 }

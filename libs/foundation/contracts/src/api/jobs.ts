@@ -6,7 +6,7 @@ import { jobStateSchema } from '../job.js';
 import { jobChangesSchema, partsPageSchema } from '../store/index.js';
 import { reportSchema, timelineSchema, timelineLimits } from '../timeline.js';
 import { jobCursorSchema, jobIdSchema, partIdSchema, nodeIdSchema } from '../values/ids.js';
-import { defineApiOperation } from './define.js';
+import { defineApiOperation, defineRoute } from './define.js';
 import { limit, ofJob, text, wholeNumber } from './fields.js';
 
 export const listJobs = defineApiOperation('jobs.list', {
@@ -51,6 +51,15 @@ export const listJobRows = defineApiOperation('jobs.rows', {
     limit: limit(50, rowLimits.rowsMax),
     cursor: jobCursorSchema.optional(),
   }),
+  reply: jobRowsSchema,
+});
+
+export const listRetries = defineRoute({
+  summary: 'List the newest resubmissions of a job as short rows.',
+  http: 'GET /v1/jobs/{id}/retries',
+  scope: 'read',
+  private: true,
+  request: ofJob,
   reply: jobRowsSchema,
 });
 

@@ -190,6 +190,10 @@ export const listLogLines = defineApiOperation('jobs.logs', {
   private: true,
   request: ofJob.extend({
     after: wholeNumber.optional().describe('`next` of the previous reply; omitted: the newest lines'),
+    search: text.max(1_000).optional().describe('only lines with this text; upper and lower case are equal'),
+    node: text.max(1_000).optional().describe('only lines from this node'),
+    part: text.max(1_000).optional().describe('only lines of the part with this ID, or with this item, from 1'),
+    stream: z.enum(outputStreams).optional().describe('stdout or stderr (default: both)'),
     limit: limit(1_000),
   }),
   reply: logLinesSchema,

@@ -92,6 +92,19 @@ export function resubmissionRules(given: NewScenario): void {
       expect(parts.map(({ pin }) => pin)).toEqual([{}, undefined]);
     });
 
+    it('is listed as a resubmission of the job that it continues, and of no earlier one', async () => {
+      const first = await failedJob(s);
+      const second = await retry(s, first);
+      await s.store.cancelJob({ job: second, reason: 'enough' });
+      const third = await retry(s, second);
+      const list = async (retryOf: JobId, owner?: string) =>
+        (await s.store.listJobRows({ limit: 5, groups: [], running: [], retryOf, owner })).rows.map(({ job }) => job);
+      expect(await list(first)).toEqual([second]);
+      expect(await list(second)).toEqual([third]);
+      expect(await list(third)).toEqual([]);
+      expect(await list(first, 'another')).toEqual([]);
+    });
+
     it('keeps the jobs that it continues from being deleted, and is deleted only after its end', async () => {
       const first = await failedJob(s);
       const second = await retry(s, first);

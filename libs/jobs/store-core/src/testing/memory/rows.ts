@@ -28,6 +28,10 @@ export const listJobRows: MemoryOperation<'listJobRows'> = (context, request) =>
     ended.sort((a, b) => (b.finishedAt ?? 0) - (a.finishedAt ?? 0));
     return { rows: ended.slice(0, limit).map(toRow), now: context.clock.now() };
   }
+  if (request.retryOf !== undefined) {
+    const retries = listJobs(context, request.owner).filter(({ spec }) => spec.retry?.of === request.retryOf);
+    return { rows: retries.reverse().slice(0, limit).map(toRow), now: context.clock.now() };
+  }
   const after = cursor === undefined ? undefined : parseJobCursor(cursor);
   const running = new Set(request.running);
   const found = listJobs(context, request.owner)
