@@ -1,8 +1,9 @@
 import { type HttpInit, type RequestAt, type Route, NodeClient, ProblemError } from '@das/api-client';
-import { type Submission, toHttpRequest } from '@das/contracts';
+import { type SessionView, type Submission, toHttpRequest } from '@das/contracts';
 import { QueryClient, useQuery } from '@tanstack/react-query';
 import { endSentence } from './format.js';
 import { parseExactJson } from './exact-json.js';
+import { deleteDrafts } from './stored-drafts.js';
 
 /** The error of a request: a problem document, or the reason why no response arrived. */
 export class RequestError extends Error {
@@ -40,7 +41,11 @@ class PageClient extends NodeClient {
       return await super.send(target, { ...init, headers: { ...init.headers, [secretName]: readSecret() } });
     } catch (thrown) {
       if (!(thrown instanceof ProblemError)) throw new RequestError(0, 'The node does not respond.');
-      const { type, status, detail, code, hint } = thrown.problem;
+      const { type, status, detail, code, hint, annotations } = thrown.problem;
+      if (status === 401 && !target.endsWith('/v1/session')) void queries.invalidateQueries({ queryKey: ['session'] });
+      // The browser deletes the cookie of an expired session. The node then cannot know that there was a session.
+      if (status === 401 && init.method !== 'POST' && !annotations?.some((one) => one.code === 'tokenEnded'))
+        throw new RequestError(status, 'The session has expired.', code);
       // The error page of a proxy is HTML, which would not help the user.
       if (type === 'about:blank') throw new RequestError(status, `The node replied with status ${status}.`);
       throw new RequestError(status, capitalize(detail), code, hint);
@@ -59,16 +64,44 @@ export async function getSubmission(job: string): Promise<Submission> {
   return parseExactJson(await (await client.open('GET /v1/jobs/{id}/submission', { job })).text()) as Submission;
 }
 
+/** Returns whether the browser has signed in, and has not signed out. The session may have ended since. */
+export const hasSignedIn = (): boolean => readSecret() !== '';
+
+/**
+ * Continues with the session that the browser has now. A tab shows the data of only one token. So unless the token is known to be the same,
+ * the page is loaded again, which discards everything in its memory.
+ */
+async function adoptSession(): Promise<void> {
+  const before = queries.getQueryData<SessionView>(['session']);
+  if (before === undefined) return queries.resetQueries();
+  const session = await client.call('GET /v1/session', {}).catch(() => undefined);
+  if (session?.tokenId === before.tokenId) return queries.invalidateQueries();
+  window.location.reload();
+}
+
+/** Makes this tab follow each sign-in and sign-out of other tabs, also if the browser restores it from its history. */
+export function followOtherTabs(): void {
+  window.addEventListener('storage', ({ key }) => {
+    if (key === null || key === getSecretKey()) void adoptSession();
+  });
+  window.addEventListener('pageshow', ({ persisted }) => {
+    if (persisted) void adoptSession();
+  });
+}
+
 /** Signs in, and loads all data again. @throws RequestError. */
 export async function signIn(given: { token: string } | { ticket: string }): Promise<void> {
   const { secret } = await client.call('POST /v1/session', given);
   window.localStorage.setItem(getSecretKey(), secret);
-  void queries.invalidateQueries();
+  void adoptSession();
 }
 
-/** Terminates the session on all nodes. Then loads the page again, so that the tab keeps no data. @throws RequestError. */
+/** Terminates the session on all nodes. Then loads the page again, so that neither the tab nor the browser keeps data. @throws RequestError. */
 export async function signOut(): Promise<void> {
-  await client.open('DELETE /v1/session', {});
+  await client.open('DELETE /v1/session', {}).catch((error: unknown) => {
+    if (!(error instanceof RequestError && error.status === 401)) throw error;
+  });
+  await deleteDrafts();
   window.localStorage.removeItem(getSecretKey());
   window.location.reload();
 }

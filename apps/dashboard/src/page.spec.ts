@@ -1,9 +1,8 @@
-import type { ClusterEvent, JobRow } from '@das/contracts';
+import type { ClusterEvent } from '@das/contracts';
 import { describeJobs, describeReturn, describeCluster } from './cluster/headline.js';
 import { findRuns, placeLabel, stackJobs } from './cluster/stack.js';
 import { formatAge, formatEstimate, formatHour, formatPercent } from './format.js';
 import { describeFailures } from './jobs/describe-failures.js';
-import { mergeRows } from './jobs/merge-rows.js';
 import { addChange, groupChanges, mergeCluster } from './live/merge.js';
 import { parseRoute } from './route.js';
 
@@ -95,15 +94,6 @@ describe('live data', () => {
       [1, 'a', 1],
     ]);
   });
-
-  it('updates listed jobs, and returns new jobs separately', () => {
-    const row = (id: string, createdAt: number, state = 'running') => ({ id, createdAt, state }) as JobRow;
-    const live = [row('c', 3), row('a', 1, 'succeeded'), row('old', 0)];
-    const { rows, newer } = mergeRows([row('b', 2), row('a', 1)], live, []);
-    expect(rows.map(({ state }) => state)).toEqual(['running', 'succeeded']);
-    expect(newer.map(({ id }) => id)).toEqual(['c']);
-    expect(mergeRows([row('b', 2), row('a', 1)], live, ['running']).rows).toHaveLength(1);
-  });
 });
 
 describe('the failures of the last week', () => {
@@ -134,6 +124,7 @@ describe('texts', () => {
       query: 'failed',
       routePath: [],
     });
+    expect(parseRoute('#/jobs?search=why?&state=failed').query.get('search')).toBe('why?');
     expect(parseRoute('#/100%').path).toEqual(['100%']);
   });
 });

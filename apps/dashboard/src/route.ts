@@ -9,11 +9,16 @@ export interface Route {
   /** The parts of the path, for example `['jobs', 'j-1', 'logs']`. */
   readonly path: readonly string[];
   readonly query: URLSearchParams;
+  /** Identifies the entry in the history of the tab. It is the same when the user returns with Back. */
+  readonly entry: number;
 }
 
+/** Splits an address at its first `?`. The query can contain more of them. */
+const splitHash = (hash: string): string[] => hash.replace(/^#/, '').split(/\?(.*)/s);
+
 /** Parses the address of a page, for example `#/jobs?state=failed`. */
-export function parseRoute(hash: string): Route {
-  const [path = '', query = ''] = hash.replace(/^#/, '').split('?');
+export function parseRoute(hash: string): Omit<Route, 'entry'> {
+  const [path = '', query = ''] = splitHash(hash);
   return { path: path.split('/').filter(Boolean).map(decode), query: new URLSearchParams(query) };
 }
 
@@ -26,17 +31,27 @@ const subscribe = (listener: () => void): (() => void) => {
   return () => window.removeEventListener('hashchange', listener);
 };
 
-export const useRoute = (): Route => parseRoute(useSyncExternalStore(subscribe, () => window.location.hash));
+function readEntry(): number {
+  if (typeof window.history.state !== 'number') window.history.replaceState(Math.random(), '');
+  return window.history.state as number;
+}
+
+/** Returns the current address. Components keep no copy of its values, so that Back and pasted links always apply. */
+export const useRoute = (): Route => ({
+  ...parseRoute(useSyncExternalStore(subscribe, () => window.location.hash)),
+  entry: useSyncExternalStore(subscribe, readEntry),
+});
 
 /** Changes the query of the current page without a new entry in the history. Empty values are removed. */
 export function replaceQuery(changes: Readonly<Record<string, string>>): void {
-  const { path, query } = parseRoute(window.location.hash);
+  const [path = ''] = splitHash(window.location.hash);
+  const { query } = parseRoute(window.location.hash);
   for (const [name, value] of Object.entries(changes)) {
     if (value === '') query.delete(name);
     else query.set(name, value);
   }
   const text = query.toString().replaceAll('%2C', ',');
-  window.history.replaceState(null, '', `#/${path.join('/')}${text === '' ? '' : `?${text}`}`);
+  window.history.replaceState(window.history.state, '', `#${path || '/'}${text === '' ? '' : `?${text}`}`);
   window.dispatchEvent(new HashChangeEvent('hashchange'));
 }
 

@@ -3,29 +3,45 @@ import { RequestError } from './api.js';
 /** Header with which the cluster recognizes a repeated submission. */
 export type KeyHeader = Readonly<Record<'idempotency-key', string>>;
 
-/** For each submission with an unknown outcome: its content and its key. */
-const keys = new Map<string, string>();
+/** The place that keeps the key of a submission with an unknown outcome. The key must survive a reload. */
+export interface KeyPlace {
+  readonly key: string | undefined;
+  readonly keep: (key: string | undefined) => Promise<void> | void;
+}
+
+/** Returns a place in the storage of this tab. `name` describes the submission. */
+export const keepInTab = (name: string): KeyPlace => ({
+  key: window.sessionStorage.getItem(name) ?? undefined,
+  keep: (key) =>
+    key === undefined ? window.sessionStorage.removeItem(name) : window.sessionStorage.setItem(name, key),
+});
 
 /**
  * Sends a submission in such a way that a repetition creates no second job. If the response is lost, the cluster may have created the job.
- * The next submission with the same `content` then has the same key, and returns that job.
+ * The next submission then has the same key, and returns that job. The key also stays after a refusal, which says nothing about earlier tries.
+ * @throws the errors of `submit`; RequestError if an earlier try with other content has created a job.
  */
-export async function submitOnce<T>(content: string, submit: (header: KeyHeader) => Promise<T>): Promise<T> {
-  const key = keys.get(content) ?? createKey();
-  keys.set(content, key);
+export async function submitOnce<T>(
+  { key = createKey(), keep }: KeyPlace,
+  submit: (header: KeyHeader) => Promise<T>,
+): Promise<T> {
+  await keep(key);
   try {
     const response = await submit({ 'idempotency-key': key });
-    keys.delete(content);
+    await keep(undefined);
     return response;
   } catch (error) {
-    if (isRejected(error)) keys.delete(content);
-    throw error;
+    if (!(error instanceof RequestError && error.code === 'IDEMPOTENCY_KEY_REUSED')) throw error;
+    await keep(undefined);
+    const hint = 'Look for it on the page Jobs. To create another job with your changes, submit again.';
+    throw new RequestError(
+      error.status,
+      'The last submission has created a job, although its response was lost.',
+      error.code,
+      hint,
+    );
   }
 }
-
-/** Returns whether the node has rejected a submission. In this case, no job exists. */
-const isRejected = (error: unknown): boolean =>
-  error instanceof RequestError && error.status >= 400 && error.status < 500 && error.code !== 'IDEMPOTENCY_KEY_IN_USE';
 
 /** Returns a random key. `crypto.randomUUID` is not available over plain HTTP. */
 const createKey = (): string =>

@@ -60,6 +60,7 @@ describe('the web page below a path of a proxy', () => {
     await running.waitForEnd(id);
     await page.goto(`${proxy.url}/#/jobs/${id}`);
     await activate(page, 'Fix and retry');
+    await activate(page, 'Replace them');
     await page.getByRole('heading', { name: 'Change score' }).waitFor();
     expect(await page.getByRole('textbox', { name: /^--set progress-timeout/ }).inputValue()).toBe('90s');
     await activate(page, 'Try 10 items');
@@ -101,6 +102,7 @@ describe('the web page below a path of a proxy', () => {
     await running.waitForEnd(id);
     await page.goto(`${proxy.url}/#/submit?from=${id}`);
     await page.getByRole('heading', { name: 'Change seeded' }).waitFor();
+    await page.getByText('Draft saved').waitFor();
     await page.reload();
     await page.getByRole('textbox', { name: 'Script', exact: true }).press('Control+Enter');
     await page.getByRole('status').getByText('Succeeded').waitFor();

@@ -1,5 +1,12 @@
 import axe from 'axe-core';
-import { type Browser, type BrowserContextOptions, type Locator, type Page, chromium } from 'playwright-core';
+import {
+  type Browser,
+  type BrowserContextOptions,
+  type Locator,
+  type Page,
+  type Route,
+  chromium,
+} from 'playwright-core';
 import { findProgram } from '@das/platform/basics';
 import { needs } from '@das/testing/run';
 
@@ -104,3 +111,16 @@ export async function checkState(page: Page, name: string): Promise<string[]> {
   await page.setViewportSize({ width: 1_440, height: 900 });
   return found;
 }
+
+/** Lets the next submission reach the node, and cuts the connection before the page gets the response. */
+export async function loseNextResponse(page: Page, url: RegExp): Promise<void> {
+  const lose = async (route: Route): Promise<void> => {
+    await route.fetch();
+    await route.abort('connectionreset');
+  };
+  await page.route(url, lose, { times: 1 });
+}
+
+/** Returns the text in the editor of the page Submit. */
+export const readScript = (page: Page): Promise<string> =>
+  page.getByRole('textbox', { name: 'Script', exact: true }).innerText();

@@ -1,4 +1,5 @@
 import type { JobRow } from '@das/contracts';
+import { useSupport } from '../api.js';
 import { formatCount, formatEstimate, formatPercent } from '../format.js';
 import { useLive } from '../live/connection.js';
 import { CommandLine, Loading, Panel } from '../ui/panel.js';
@@ -72,11 +73,13 @@ function Job({ job }: { readonly job: JobRow }) {
 
 /** Explains how to start a job. */
 export function NoJobs({ hasJobs }: { readonly hasJobs: boolean }) {
+  const state = hasJobs ? 'No job runs now.' : 'There are no jobs yet.';
+  if (!useSupport('POST /v1/jobs')) return <p className={ui.message}>{state}</p>;
   return (
     <div className={ui.message}>
       <p>
-        {hasJobs ? 'No job runs now.' : 'There are no jobs yet.'} A job runs a script for many items on all nodes.{' '}
-        <a href="#/submit">Write a script</a>, or start one from a terminal:
+        {state} A job runs a script for many items on all nodes. <a href="#/submit">Write a script</a>, or start one
+        from a terminal:
       </p>
       <CommandLine text="das run script.py --input items.txt" />
     </div>

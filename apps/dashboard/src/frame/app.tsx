@@ -1,13 +1,15 @@
 import { useCallback, useEffect, useState } from 'react';
-import { RequestError, describeError, queries, signIn, useSession } from '../api.js';
+import { RequestError, describeError, hasSignedIn, queries, signIn, useSession } from '../api.js';
 import { ClusterPage } from '../cluster/cluster-page.js';
 import { JobPage } from '../job/job-page.js';
 import { JobsPage } from '../jobs/jobs-page.js';
 import { openStream } from '../live/connection.js';
 import { NodePage } from '../node/node-page.js';
 import { type Route, useRoute } from '../route.js';
+import { deleteDrafts } from '../stored-drafts.js';
 import { SubmitPage } from '../submit/submit-page.js';
 import { ErrorBoundary } from '../ui/error-boundary.js';
+import { usePageScroll } from '../ui/kept-scroll.js';
 import { Loading } from '../ui/panel.js';
 import { Banner } from './banner.js';
 import { Bar } from './bar.js';
@@ -43,7 +45,10 @@ function Page({ problem }: { readonly problem: string | undefined }) {
   useEffect(() => {
     return isSignedIn ? openStream(signOut) : undefined;
   }, [isSignedIn, signOut]);
-  if (isSignedOut) return <SignIn problem={problem} />;
+  const user = session.data?.user;
+  useEffect(() => void (user !== undefined && deleteDrafts(user)), [user]);
+  usePageScroll(route);
+  if (isSignedOut) return <SignIn problem={problem ?? (hasSignedIn() ? describeError(session.error) : undefined)} />;
   return (
     <>
       <a className={styles.skip} href="#main" onClick={skipToMain}>
@@ -71,7 +76,7 @@ function Content({ route }: { readonly route: Route }) {
   if (page === undefined) return <ClusterPage />;
   if (page === 'submit') return <SubmitPage query={route.query} />;
   if (page === 'nodes' && id !== undefined) return <NodePage key={id} name={id} />;
-  if (page === 'jobs' && id === undefined) return <JobsPage query={route.query} />;
+  if (page === 'jobs' && id === undefined) return <JobsPage key={route.entry} query={route.query} />;
   if (page === 'jobs' && id !== undefined) return <JobPage key={id} id={id} path={tab} />;
   return (
     <div>

@@ -1,7 +1,7 @@
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
-import { type KeyboardEvent, useState } from 'react';
-import { client } from '../api.js';
-import { useNodes } from '../live/use-nodes.js';
+import { type KeyboardEvent, useEffect, useState } from 'react';
+import { client, describeError } from '../api.js';
+import { useNodeList, useNodes } from '../live/use-nodes.js';
 import { Dialog } from '../ui/dialog.js';
 import { JobStateMark } from '../ui/state.js';
 import ui from '../ui/ui.module.css';
@@ -17,15 +17,24 @@ const typingMs = 250;
 export function SearchDialog({ onClose }: { readonly onClose: () => void }) {
   const [text, setText] = useState('');
   const [selected, setSelected] = useState(0);
-  const results = useResults(useSettled(text.trim(), typingMs));
+  const [isEntered, setEntered] = useState(false);
+  const settled = useSettled(text.trim(), typingMs);
+  const { results, isLoaded, error } = useResults(settled);
+  const isCurrent = isLoaded && settled === text.trim();
   const open = (href: string): void => {
     onClose();
     window.location.hash = href;
   };
+  // Enter waits for the results of the text that the user has typed.
+  const wanted = isEntered && isCurrent ? results[selected]?.href : undefined;
+  useEffect(() => void (wanted !== undefined && open(wanted)));
   const handleKey = (event: KeyboardEvent): void => {
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
-    const result = results[selected];
-    if (event.key === 'Enter' && result !== undefined) open(result.href);
+    if (event.key === 'Enter') {
+      // Otherwise the key would also press the button that gets the focus back.
+      event.preventDefault();
+      setEntered(true);
+    }
     if (step === undefined || results.length === 0) return;
     event.preventDefault();
     setSelected((selected + step + results.length) % results.length);
@@ -44,6 +53,7 @@ export function SearchDialog({ onClose }: { readonly onClose: () => void }) {
         onChange={({ target }) => {
           setText(target.value);
           setSelected(0);
+          setEntered(false);
         }}
         onKeyDown={handleKey}
         autoFocus
@@ -64,20 +74,23 @@ export function SearchDialog({ onClose }: { readonly onClose: () => void }) {
           </li>
         ))}
       </ul>
-      {results.length === 0 && <p className={ui.message}>No job or node matches.</p>}
+      {error !== null && <p className={ui.message}>{describeError(error)}</p>}
+      {isCurrent && results.length === 0 && <p className={ui.message}>No job or node matches.</p>}
     </Dialog>
   );
 }
 
 function useResults(text: string) {
-  const nodes = useNodes({ name: `*${text.slice(0, 64)}*`, limit: nodesMax }, text !== '') ?? [];
-  const { data } = useQuery({
+  const nodeQuery = { name: `*${text.slice(0, 64)}*`, limit: nodesMax };
+  const nodes = useNodes(nodeQuery, text !== '') ?? [];
+  const hasNodes = !useNodeList(nodeQuery, text !== '').isFetching;
+  const { data, error, isFetching } = useQuery({
     queryKey: ['find', text],
     queryFn: () => client.call('GET /v1/jobs?view=row', { limit: resultsMax, search: text }),
     placeholderData: keepPreviousData,
   });
   const found = text === '' ? [] : nodes.filter(({ name }) => name.toLowerCase().includes(text.toLowerCase()));
-  return [
+  const results = [
     ...found
       .slice(0, nodesMax)
       .map(({ name, state }) => ({ href: `#/nodes/${name}`, mark: null, name, note: `node, ${state}` })),
@@ -88,4 +101,5 @@ function useResults(text: string) {
       note: id,
     })),
   ];
+  return { results, error, isLoaded: hasNodes && !isFetching && error === null };
 }

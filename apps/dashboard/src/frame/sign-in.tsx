@@ -1,12 +1,11 @@
-import { getErrorMessage } from '@das/kernel';
 import { type SyntheticEvent, useState } from 'react';
-import { signIn } from '../api.js';
+import { describeError, signIn } from '../api.js';
 import { Button } from '../ui/panel.js';
 import ui from '../ui/ui.module.css';
 import styles from './frame.module.css';
 import { Logo } from './logo.js';
 
-/** Asks for a token. `problem` is the reason why the ticket in a link was rejected. */
+/** Asks for a token. `problem` is the reason why the ticket in a link was rejected, or why the session has ended. */
 export function SignIn({ problem }: { readonly problem: string | undefined }) {
   const [failure, setError] = useState<string>();
   const error = failure ?? problem;
@@ -17,7 +16,7 @@ export function SignIn({ problem }: { readonly problem: string | undefined }) {
     try {
       await signIn({ token });
     } catch (thrown) {
-      setError(getErrorMessage(thrown));
+      setError(describeError(thrown));
     }
   };
   return (

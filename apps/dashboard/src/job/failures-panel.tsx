@@ -41,7 +41,7 @@ export function FailuresPanel({ job }: { readonly job: JobView }) {
 
 /** Opens the page Submit with the code and the items of the job. */
 function FixLink({ job }: { readonly job: JobView }) {
-  if (!useSupport('GET /v1/jobs/{id}/submission')) return null;
+  if (!useSupport('POST /v1/jobs')) return null;
   return (
     <a className={`${ui.button} ${ui.small} ${ui.end}`} href={`#/submit?from=${job.id}`}>
       Fix and retry

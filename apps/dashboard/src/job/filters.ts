@@ -1,4 +1,5 @@
-import type { LogLine, PartView } from '@das/contracts';
+import { type PartView, matchesPart } from '@das/contracts';
+import type { LogFilter } from '../live/use-log.js';
 
 /** Filters of logs and parts. An empty text matches everything. */
 export interface Filters {
@@ -20,27 +21,15 @@ export const readFilters = (query: URLSearchParams): Filters => ({
 
 export const isFiltered = (filters: Filters): boolean => Object.values(filters).some((value) => value !== '');
 
-export function matchesLine(line: LogLine, { node, part, text, state }: Filters): boolean {
-  return (
-    (node === '' || line.node === node) &&
-    (state === '' || line.err === (state === 'err')) &&
-    matchesPart(line.part, part) &&
-    line.text.toLowerCase().includes(text.trim().toLowerCase())
-  );
-}
+/** Returns the filters of a request for log lines. The node applies them, because the page has only the newest lines. */
+export const toLogFilter = ({ node, part, text, state }: Filters): LogFilter => ({
+  node: node || undefined,
+  part: part.trim() || undefined,
+  search: text.trim() || undefined,
+  stream: state === '' ? undefined : state === 'err' ? 'stderr' : 'stdout',
+});
 
 export const matchesPartView = (view: PartView, { node, part, state }: Filters): boolean =>
   (node === '' || view.attempts.some((attempt) => attempt.node === node)) &&
   (state === '' || view.state === state) &&
   matchesPart(view.part, part);
-
-/**
- * Returns whether a part contains the item `wanted`, or has an ID that starts with `wanted`. So `map:5-6` also matches the retry
- * `map:5-6~1`.
- */
-function matchesPart(id: string, wanted: string): boolean {
-  const text = wanted.trim();
-  if (!/^\d+$/.test(text)) return id.startsWith(text);
-  const [, from, to] = /^map:(\d+)-(\d+)/.exec(id) ?? [];
-  return from !== undefined && Number(text) > Number(from) && Number(text) <= Number(to);
-}

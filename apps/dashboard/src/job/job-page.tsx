@@ -1,6 +1,6 @@
 import { type JobRow, type JobView, getMode, hasNodeStatistics } from '@das/contracts';
 import { type ReactNode, useRef } from 'react';
-import { RequestError, useSupport } from '../api.js';
+import { RequestError, useSession, useSupport } from '../api.js';
 import { FilesPanel } from '../files/files-panel.js';
 import { formatAge, formatNumber, formatPercent } from '../format.js';
 import { useNodeTime } from '../live/connection.js';
@@ -25,6 +25,7 @@ import { ReportPanel, useReport } from './report-panel.js';
 import { OutputPanel } from './output-panel.js';
 import { ResultsPanel } from './results-panel.js';
 import { ResubmitButtons } from './resubmit-buttons.js';
+import { RetryLinks } from './retry-links.js';
 import { hasEnded, useJob, useSubmission } from '../live/use-job.js';
 
 interface Tab {
@@ -50,10 +51,9 @@ export function JobPage({ id, path = '' }: { readonly id: string; readonly path:
   const progress =
     row?.state === 'running' && share !== undefined ? formatPercent(share) : row && stateNames[row.state];
   useTitle(job === undefined ? 'DAS Node' : `${progress ?? ''} · ${job.name}`);
-  if (job === undefined || row === undefined) {
-    if (error instanceof RequestError && error.status === 404) return <Missing id={id} />;
+  if (error instanceof RequestError && error.status === 404) return <Missing id={id} />;
+  if (job === undefined || row === undefined)
     return error === null ? <Loading /> : <Failed error={error} retry={() => void refetch()} />;
-  }
   const tab = tabs.find((one) => one.path === path);
   return (
     <>
@@ -99,6 +99,7 @@ function Head({ job, row }: { readonly job: JobView; readonly row: JobRow }) {
                 , continues <a href={`#/jobs/${job.retryOf}`}>{job.retryOf}</a>
               </>
             )}
+            {hasEnded(job) && <RetryLinks id={job.id} />}
             {job.traceUrl !== undefined && (
               <>
                 , <a href={job.traceUrl}>trace in Jaeger</a>
@@ -146,14 +147,20 @@ function Overview({ job, row }: { readonly job: JobView; readonly row: JobRow })
   );
 }
 
-const Missing = ({ id }: { readonly id: string }) => (
-  <div>
-    <h1>There is no job {id}</h1>
-    <p>
-      It may have been deleted after a week. Go to <a href="#/jobs">all jobs</a>.
-    </p>
-  </div>
-);
+/** The node does not say whether a job of another user exists. */
+function Missing({ id }: { readonly id: string }) {
+  const { user = '', scopes = [] } = useSession().data ?? {};
+  const seesAll = scopes.some((scope) => scope === 'operate' || scope === 'admin');
+  return (
+    <div>
+      <h1>{seesAll ? `There is no job ${id}` : `${user} has no job ${id}`}</h1>
+      <p>
+        {seesAll ? 'It may have been deleted.' : 'It may belong to another user, or may have been deleted.'} Go to{' '}
+        <a href="#/jobs">the list of jobs</a>.
+      </p>
+    </div>
+  );
+}
 
 function Results(props: { readonly job: JobView; readonly isShort?: boolean }) {
   return props.job.outputFormat === 'text' ? <OutputPanel {...props} /> : <ResultsPanel {...props} />;

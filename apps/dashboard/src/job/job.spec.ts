@@ -1,8 +1,8 @@
-import type { NodeStatistics, JobRow, JobView, LogLine, PartView, Report } from '@das/contracts';
-import { type Filters, matchesLine, matchesPartView } from './filters.js';
+import type { NodeStatistics, JobRow, JobView, PartView, Report } from '@das/contracts';
+import { type Filters, matchesPartView } from './filters.js';
 import { describeJob, formatCommand } from './describe-job.js';
 import { describeCause, listMachineRows } from './describe-node-statistics.js';
-import { toFailureCells, toTable } from './result-table.js';
+import { toFailureCells, toItemTable, toTable } from './result-table.js';
 import { describeSpeedUp, roundParts, toShareRows } from './shares.js';
 
 const sum = (values: readonly string[]): number => values.reduce((total, text) => total + 10 * parseFloat(text), 0);
@@ -93,26 +93,6 @@ it.each([
 
 describe('filters', () => {
   const none: Filters = { node: '', part: '', text: '', state: '' };
-  const line = { node: 'node-1', part: 'map:5-8~1', err: true, text: 'Slow answer' } as LogLine;
-
-  it('find lines by node, part, item, stream and text', () => {
-    const matching: Partial<Filters>[] = [
-      {},
-      { node: 'node-1', state: 'err' },
-      { part: '8' },
-      { part: 'map:5-8' },
-      { text: 'slow' },
-    ];
-    const others: Partial<Filters>[] = [
-      { node: 'node-2' },
-      { state: 'out' },
-      { part: '9' },
-      { part: 'map:5-9' },
-      { text: 'x' },
-    ];
-    expect(matching.filter((filter) => matchesLine(line, { ...none, ...filter }))).toEqual(matching);
-    expect(others.filter((filter) => matchesLine(line, { ...none, ...filter }))).toEqual([]);
-  });
 
   it('find parts by each node that ran an attempt', () => {
     const part = {
@@ -135,6 +115,20 @@ describe('results', () => {
     expect(toTable(['{"n":1}', '2'])).toBeUndefined();
     expect(toTable([failed])).toBeUndefined();
     expect(toTable([])).toBeUndefined();
+  });
+
+  it('count their items from 1 before the job has succeeded', () => {
+    expect(toItemTable(['{"item":0,"value":"a"}', '{"item":4,"error":{"message":"bad"}}'])?.rows).toEqual([
+      { cells: ['1', 'a'] },
+      { error: 'Item 5 failed: bad' },
+    ]);
+    expect(toItemTable(['{"item":0,"value":"a"}', '{"item":1,"val'])).toBeUndefined();
+  });
+
+  it('keep all digits of their numbers', () => {
+    const rows = [{ cells: ['9007199254740993', '[2.0]'] }];
+    expect(toTable(['{"id":9007199254740993,"list":[2.0]}'])?.rows).toEqual(rows);
+    expect(toItemTable(['{"item":0,"value":9007199254740993}'])?.rows).toEqual([{ cells: ['1', '9007199254740993'] }]);
   });
 });
 

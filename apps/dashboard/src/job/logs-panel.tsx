@@ -4,13 +4,16 @@ import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'react';
 import { toSessionUrl } from '../api.js';
 import { formatCount, formatNumber } from '../format.js';
 import { Button, Failed, Loading, Panel } from '../ui/panel.js';
+import { useSettled } from '../ui/settled.js';
 import ui from '../ui/ui.module.css';
 import { FilterFields, useFilters } from './filter-fields.js';
-import { matchesLine } from './filters.js';
+import { isFiltered, toLogFilter } from './filters.js';
 import styles from './job.module.css';
 import { useLog } from '../live/use-log.js';
 
 const linePx = 19;
+/** Time after the last key press before the search starts (ms). */
+const typingMs = 250;
 
 const streams = { '': 'Output and errors', out: 'Only output', err: 'Only errors' };
 
@@ -19,12 +22,12 @@ const streams = { '': 'Output and errors', out: 'Only output', err: 'Only errors
  * filters.
  */
 export function LogsPanel({ job, isShort = false }: { readonly job: JobView; readonly isShort?: boolean }) {
-  const { data, error, refetch } = useLog(job, !isShort);
   const filters = useFilters();
-  const lines = useMemo(
-    () => (data?.lines ?? []).filter((line) => isShort || matchesLine(line, filters)),
-    [data, filters, isShort],
-  );
+  const text = useSettled(filters.text, typingMs);
+  const part = useSettled(filters.part, typingMs);
+  const applied = { ...filters, text, part };
+  const { data, error, refetch } = useLog(job, !isShort, isShort ? {} : toLogFilter(applied));
+  const lines = data?.lines ?? [];
   const nodes = useMemo(() => [...new Set((data?.lines ?? []).map(({ node }) => node))], [data]);
   const button = `${ui.button} ${ui.small}`;
   return (
@@ -56,10 +59,10 @@ export function LogsPanel({ job, isShort = false }: { readonly job: JobView; rea
     >
       {data === undefined && (error === null ? <Loading /> : <Failed error={error} retry={() => void refetch()} />)}
       {data !== undefined && lines.length === 0 && (
-        <p className={ui.message}>{data.lines.length === 0 ? 'The script has printed nothing.' : 'No line matches.'}</p>
+        <p className={ui.message}>{isFiltered(applied) ? 'No line matches.' : 'The script has printed nothing.'}</p>
       )}
       {lines.length > 0 && (
-        <Lines key={JSON.stringify(filters)} lines={lines} start={Date.parse(job.createdAt)} isShort={isShort} />
+        <Lines key={JSON.stringify(applied)} lines={lines} start={Date.parse(job.createdAt)} isShort={isShort} />
       )}
     </Panel>
   );

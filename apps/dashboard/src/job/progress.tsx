@@ -30,6 +30,11 @@ export function Progress({ job, row }: { readonly job: JobView; readonly row: Jo
           <b>{formatNumber(done)}</b>{' '}
           {known === undefined ? 'items; more are being created' : `of ${formatNumber(known)} items`}
         </span>
+        {job.keptItems !== undefined && (
+          <span>
+            <b>{formatNumber(job.keptItems)}</b> kept from an earlier job
+          </span>
+        )}
         {rate !== undefined && (
           <span>
             <b>{formatNumber(rate)}</b> items/s

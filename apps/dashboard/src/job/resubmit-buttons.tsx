@@ -1,8 +1,8 @@
 import { type JobRow, type JobView, getMode } from '@das/contracts';
 import { useMutation } from '@tanstack/react-query';
-import { client, queries, useSupport } from '../api.js';
+import { client, describeError, useSupport } from '../api.js';
 import { useLive } from '../live/connection.js';
-import { submitOnce } from '../submit-once.js';
+import { keepInTab, submitOnce } from '../submit-once.js';
 import { Button, CommandLine } from '../ui/panel.js';
 import ui from '../ui/ui.module.css';
 import styles from './job.module.css';
@@ -16,17 +16,14 @@ type Items = 'all' | 'failed';
  */
 export function ResubmitButtons({ job, row }: { readonly job: JobView; readonly row: JobRow }) {
   const isSupported = useSupport('POST /v1/jobs/{id}/retry');
-  const canCopy = useSupport('GET /v1/jobs/{id}/submission');
+  const canCopy = useSupport('POST /v1/jobs');
   const isLost = useLive('connection')?.state === 'lost';
   const { mutate, isPending, error } = useMutation({
     mutationFn: (items: Items) =>
-      submitOnce(`retry ${job.id} ${items}`, (headers) =>
+      submitOnce(keepInTab(`retry ${job.id} ${items}`), (headers) =>
         client.call('POST /v1/jobs/{id}/retry', { job: job.id }, { upload: { items }, headers }),
       ),
-    onSuccess: ({ id }) => {
-      void queries.invalidateQueries({ queryKey: ['jobs'] });
-      window.location.hash = `/jobs/${id}`;
-    },
+    onSuccess: ({ id }) => (window.location.hash = `/jobs/${id}`),
   });
   const isIncomplete = row.failed > 0 || (job.state !== 'succeeded' && job.items.committed < job.items.total);
   // A job whose input is incomplete cannot be repeated.
@@ -55,7 +52,7 @@ export function ResubmitButtons({ job, row }: { readonly job: JobView; readonly 
       )}
       {error !== null && (
         <p role="alert" className={styles.problem}>
-          {error.message}
+          {describeError(error)}
         </p>
       )}
     </>

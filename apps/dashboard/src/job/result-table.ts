@@ -1,4 +1,5 @@
 import { tryOr } from '@das/kernel';
+import { parseExactJson } from '../exact-json.js';
 
 const columnsMax = 30;
 
@@ -25,6 +26,20 @@ export function toTable(lines: readonly string[]): ResultTable | undefined {
   return { columns, rows: values.map(toRow) };
 }
 
+/**
+ * Converts partial results, whose lines are `{"item":0,"value":…}`, to a table. It counts items from 1, like all text for people. Returns
+ * undefined if a line is incomplete.
+ */
+export function toItemTable(lines: readonly string[]): ResultTable | undefined {
+  const rows = lines.flatMap((line): ResultRow[] => {
+    const { item, value, error } = parseObject(line) ?? {};
+    if (typeof item !== 'number') return [];
+    if (error !== undefined) return [{ error: describeError({ $error: { ...(error as object), item } }) }];
+    return [{ cells: [String(item + 1), toCell(value)] }];
+  });
+  return rows.length === 0 || rows.length < lines.length ? undefined : { columns: ['Item', 'Result'], rows };
+}
+
 interface ErrorLine {
   readonly $error: { readonly message?: string; readonly item?: number };
 }
@@ -38,7 +53,7 @@ const describeError = ({ $error: { item, message = 'unknown error' } }: ErrorLin
 
 function parseObject(line: string): Record<string, unknown> | undefined {
   if (!line.startsWith('{')) return undefined;
-  return tryOr(() => JSON.parse(line) as Record<string, unknown>, undefined);
+  return tryOr(() => parseExactJson(line) as Record<string, unknown>, undefined);
 }
 
 const toCell = (value: unknown): string =>

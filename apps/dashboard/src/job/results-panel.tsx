@@ -9,7 +9,7 @@ import ui from '../ui/ui.module.css';
 import { DataTable } from './data-table.js';
 import styles from './job.module.css';
 import { type Lines, readLines } from '../live/read-lines.js';
-import { type ResultTable, toTable } from './result-table.js';
+import { type ResultTable, toItemTable, toTable } from './result-table.js';
 import { hasEnded } from '../live/use-job.js';
 
 const shownMax = 1_000;
@@ -34,13 +34,13 @@ export function ResultsPanel({ job, isShort = false }: { readonly job: JobView; 
   const hasSucceeded = job.state === 'succeeded';
   const request = isShort && !hasSucceeded ? undefined : findResults(job);
   const { data, error, refetch } = useQuery({
-    queryKey: ['results', request, max],
+    queryKey: ['results', request, max, hasEnded(job)],
     queryFn: request === undefined ? skipToken : async () => readLines(await client.open(route, request), max),
     staleTime: hasSucceeded ? Infinity : 0,
     refetchInterval: hasEnded(job) ? false : pollMs,
   });
   const [isText, setText] = useState(false);
-  const table = data === undefined || isText ? undefined : toTable(data.lines);
+  const table = data === undefined || isText ? undefined : (hasSucceeded ? toTable : toItemTable)(data.lines);
   if (isShort && !hasSucceeded) return null;
   if (request === undefined)
     return (
@@ -126,7 +126,7 @@ function Table({ columns, rows }: ResultTable) {
               {row.error}
             </td>
           ) : (
-            row.cells.map((cell, column) => <td key={columns[column]}>{cell}</td>)
+            row.cells.map((cell, column) => <td key={column}>{cell}</td>)
           )}
         </tr>
       ))}

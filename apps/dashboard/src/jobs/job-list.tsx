@@ -1,15 +1,15 @@
 import { type Virtualizer, useVirtualizer, useWindowVirtualizer } from '@tanstack/react-virtual';
-import { useEffect, useLayoutEffect, useMemo, useRef, useState, useSyncExternalStore, type RefObject } from 'react';
+import { useEffect, useLayoutEffect, useRef, useState, useSyncExternalStore, type RefObject } from 'react';
 import type { JobRow } from '@das/contracts';
 import { NoJobs } from '../cluster/jobs-panel.js';
 import { formatHour, formatNumber } from '../format.js';
-import { useLive, useNodeTime } from '../live/connection.js';
+import { useNodeTime } from '../live/connection.js';
+import { useRoute } from '../route.js';
 import { Button, Failed, Loading } from '../ui/panel.js';
 import ui from '../ui/ui.module.css';
 import { JobListRow } from './job-list-row.js';
 import styles from './jobs.module.css';
-import { mergeRows } from './merge-rows.js';
-import { type Filter, parseGroups, useRows } from './use-rows.js';
+import { type Filter, rowsPerPage, useRows } from './use-rows.js';
 
 /** Below this width, the rows of a list have two lines. */
 const phone = window.matchMedia('(max-width: 640px)');
@@ -20,44 +20,46 @@ const subscribe = (listener: () => void): (() => void) => {
 };
 const useIsPhone = (): boolean => useSyncExternalStore(subscribe, () => phone.matches);
 
-/**
- * The live events contain only a limited number of new jobs. So when this number of new jobs has arrived, the page requests the list again.
- */
-const newerMax = 40;
+/** Where the user is in a list: the scroll position (pixels), and `newest` of {@link useRows}. */
+interface Place {
+  top: number;
+  newest?: number | undefined;
+}
+
+/** The place for each entry of the history and each filter, so that Back returns to it. */
+const places = new Map<string, Place>();
 
 /** The list of jobs. Only the visible rows are rendered. */
 export function JobList({ filter }: { readonly filter: Filter }) {
-  const query = useRows(filter);
-  const live = useLive('jobs')?.rows;
-  const [isAtTop, setAtTop] = useState(true);
-  const loaded = useMemo(() => query.data?.pages.flatMap(({ rows }) => rows) ?? [], [query.data]);
-  const { rows, newer } = useMemo(() => mergeRows(loaded, live ?? [], parseGroups(filter)), [loaded, live, filter]);
-  const isOpenEnded = filter.search === '' && filter.before === '';
-  const added = isOpenEnded ? newer : [];
+  const name = JSON.stringify([useRoute().entry, filter]);
+  const [place] = useState<Place>(places.get(name) ?? { top: 0 });
+  const [newest, setNewest] = useState(place.newest);
+  useEffect(() => void places.set(name, Object.assign(place, { newest })), [name, place, newest]);
+  const { query, rows, newer } = useRows(filter, newest);
   const { refetch } = query;
-  const isOutdated = isAtTop && added.length >= newerMax;
-  useEffect(() => {
-    if (isOutdated) void refetch();
-  }, [isOutdated, refetch]);
+  const isAtTop = newest === undefined;
+  const isEmpty = query.data !== undefined && rows.length === 0;
+  useEffect(() => void (isAtTop && refetch({ cancelRefetch: false })), [isAtTop, refetch]);
+  useEffect(() => void (isEmpty && setNewest(undefined)), [isEmpty]);
   if (query.data === undefined)
     return query.error === null ? <Loading /> : <Failed error={query.error} retry={() => void refetch()} />;
-  const shown = isAtTop ? [...added, ...rows] : rows;
   const searchedBack = query.data.pages.at(-1)?.searchedBack;
-  const isFiltered = !isOpenEnded || filter.state !== '';
-  if (shown.length === 0 && searchedBack === undefined)
+  const isFiltered = Object.values(filter).some((value) => value !== '');
+  if (isEmpty && searchedBack === undefined)
     return isFiltered ? <p className={ui.message}>No job matches these filters.</p> : <NoJobs hasJobs={false} />;
   return (
     <>
-      {!isAtTop && added.length > 0 && <NewerButton count={added.length} />}
+      {newer > 0 && <NewerButton count={newer} />}
       <Rows
-        rows={shown}
-        onScroll={setAtTop}
+        rows={rows}
+        place={place}
+        onScroll={(isTop) => setNewest((before) => (isTop ? undefined : (before ?? rows[0]?.createdAt)))}
         onEnd={() => query.hasNextPage && searchedBack === undefined && !query.isFetching && void query.fetchNextPage()}
       />
       {searchedBack !== undefined && (
         <div className={ui.message}>
           <p>All jobs since {formatHour(searchedBack)} were searched.</p>
-          <Button small disabled={query.isFetching} onClick={() => void query.fetchNextPage()}>
+          <Button small disabled={query.isFetchingNextPage} onClick={() => void query.fetchNextPage()}>
             Search older jobs
           </Button>
         </div>
@@ -73,13 +75,15 @@ function NewerButton({ count }: { readonly count: number }) {
   };
   return (
     <Button small strong className={styles.newer} onClick={scroll}>
-      {formatNumber(count)} newer
+      {formatNumber(count)}
+      {count >= rowsPerPage && '+'} newer
     </Button>
   );
 }
 
 interface RowsProps {
   readonly rows: readonly JobRow[];
+  readonly place: Place;
   /** Called when the user scrolls. `isAtTop` is true if the first row is visible. */
   readonly onScroll: (isAtTop: boolean) => void;
   readonly onEnd: () => void;
@@ -99,6 +103,7 @@ function BoxRows(props: RowsProps) {
     count: props.rows.length,
     getScrollElement: () => box.current,
     estimateSize: () => heights.wide,
+    initialOffset: props.place.top,
     overscan: 5,
     getItemKey: (i) => props.rows[i]?.id ?? i,
   });
@@ -112,6 +117,7 @@ function PageRows(props: RowsProps) {
   const virtualizer = useWindowVirtualizer({
     count: props.rows.length,
     estimateSize: () => heights.phone,
+    initialOffset: props.place.top,
     overscan: 5,
     scrollMargin: start,
     getItemKey: (i) => props.rows[i]?.id ?? i,
@@ -128,11 +134,15 @@ interface TableProps extends RowsProps {
 
 const columns = ['State', 'Job', 'Items', 'Summary', 'Took', 'Submitted'] as const;
 
-function Table({ rows, onScroll, onEnd, virtualizer, box, start, isPhone }: TableProps) {
+function Table({ rows, place, onScroll, onEnd, virtualizer, box, start, isPhone }: TableProps) {
   const now = useNodeTime();
   const visible = virtualizer.getVirtualItems();
   const isAtEnd = (visible.at(-1)?.index ?? 0) >= rows.length - 20;
   const isAtTop = (virtualizer.scrollOffset ?? 0) <= start;
+  // The component is also rendered when the scrolling has ended.
+  useEffect(() => {
+    place.top = virtualizer.scrollOffset ?? 0;
+  });
   useEffect(() => onScroll(isAtTop), [isAtTop, onScroll]);
   useEffect(() => {
     if (isAtEnd) onEnd();

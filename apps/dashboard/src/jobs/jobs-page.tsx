@@ -1,9 +1,9 @@
 import type { JobGroup } from '@das/contracts';
-import { useEffect, useState } from 'react';
 import { describeJobs } from '../cluster/headline.js';
 import { formatCount, formatHour, formatNumber } from '../format.js';
 import { useLive } from '../live/connection.js';
 import { replaceQuery, useTitle } from '../route.js';
+import { useSettled } from '../ui/settled.js';
 import { StateShape, stateNames } from '../ui/state.js';
 import ui from '../ui/ui.module.css';
 import { describeFailures } from './describe-failures.js';
@@ -13,12 +13,15 @@ import styles from './jobs.module.css';
 import { type Filter, parseGroups, useSummary } from './use-rows.js';
 
 const order: readonly JobGroup[] = ['running', 'waiting', 'failed', 'succeeded', 'cancelled'];
+/** Time after the last key press before the search starts (ms). */
+const typingMs = 250;
 
 /** The list of all stored jobs, with filters to find one of them. */
 export function JobsPage({ query }: { readonly query: URLSearchParams }) {
+  const search = query.get('search') ?? '';
   const filter: Filter = {
     state: query.get('state') ?? '',
-    search: query.get('search') ?? '',
+    search: useSettled(search.trim(), typingMs),
     before: /^\d{1,15}$/.exec(query.get('before') ?? '')?.[0] ?? '',
   };
   const summary = useSummary().data;
@@ -54,7 +57,7 @@ export function JobsPage({ query }: { readonly query: URLSearchParams }) {
               <span className={ui.hiddenText}>Remove this filter</span>
             </button>
           )}
-          <SearchField search={filter.search} />
+          <SearchField search={search} />
         </div>
         {hasHours && <HoursChart hours={summary.hours} before={filter.before} />}
         <JobList key={JSON.stringify(filter)} filter={filter} />
@@ -88,24 +91,13 @@ function GroupButton({ group, count, filter }: GroupProps) {
   );
 }
 
-/** Time after the last key press before the search starts (ms). */
-const typingMs = 250;
-
-function SearchField({ search }: { readonly search: string }) {
-  const [text, setText] = useState(search);
-  useEffect(() => {
-    if (text === search) return;
-    const timer = window.setTimeout(() => replaceQuery({ search: text.trim() }), typingMs);
-    return () => window.clearTimeout(timer);
-  }, [text, search]);
-  return (
-    <input
-      type="search"
-      className={`${ui.field} ${styles.search}`}
-      placeholder="Name, ID or error"
-      aria-label="Search all jobs"
-      value={text}
-      onChange={({ target }) => setText(target.value)}
-    />
-  );
-}
+const SearchField = ({ search }: { readonly search: string }) => (
+  <input
+    type="search"
+    className={`${ui.field} ${styles.search}`}
+    placeholder="Name, ID or error"
+    aria-label="Search all jobs"
+    value={search}
+    onChange={({ target }) => replaceQuery({ search: target.value })}
+  />
+);

@@ -24,6 +24,8 @@ interface LiveData {
   connection: Connection;
   cluster: ClusterEvent;
   jobs: JobsEvent;
+  /** Time at which `jobs` arrived (ms since 1970, clock of the browser). The node sends it only after a change. */
+  jobsAt: number;
   changes: readonly Change[];
   /** The change of the cluster that arrived last, for example a lost node. */
   clusterChange: Change;
@@ -159,7 +161,10 @@ class LiveConnection {
     });
     on<LiveJob>('job', (row) => void queries.setQueryData(['live', 'job', row.id], row));
     on<SpansEvent>('spans', (event) => spansListeners.forEach((listen) => listen(event)));
-    on<JobsEvent>('jobs', (event) => put('jobs', () => event));
+    on<JobsEvent>('jobs', (event) => {
+      put('jobs', () => event);
+      put('jobsAt', Date.now);
+    });
     on<Change>('change', (change) => {
       put('changes', (before = []) => addChange(before, change));
       if (change.job === undefined) put('clusterChange', () => change);

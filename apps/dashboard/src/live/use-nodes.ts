@@ -11,14 +11,14 @@ const allMs = 60_000;
 /** Requests nodes of a large cluster, because its live state contains only some of them. Requests nothing in a small cluster. */
 export function useNodeList(query: NodeQuery, isWanted = true) {
   const isLarge = useLive('cluster')?.summary !== undefined;
-  const { data, error } = useQuery({
+  const { data, error, isFetching } = useQuery({
     queryKey: ['nodes', query],
     queryFn: () => client.call('GET /v1/nodes', query),
     enabled: isLarge && isWanted,
     refetchInterval: query.limit === undefined ? allMs : fewMs,
     placeholderData: keepPreviousData,
   });
-  return { list: isLarge ? data : undefined, error };
+  return { list: isLarge ? data : undefined, error, isFetching };
 }
 
 /** Returns all nodes of a small cluster, and the nodes of a large one that match `query`. Returns undefined until they are known. */

@@ -1,8 +1,10 @@
 import { type Functions, type Submission, optionFields as fields, submissionSchema } from '@das/contracts';
 import { toCommandLine } from './command-line.js';
-import { type Draft, findRaisingLine, createDraft, toInputKind, toSpec, withoutSecrets } from './draft.js';
+import { type Draft, findRaisingLine, createDraft, toInputKind, toSpec } from './draft.js';
+import { applyChanges, listMissing, toStoredDraft } from './draft-changes.js';
 import { firstDraft } from './examples.js';
-import { toInputFormat } from './input-format.js';
+import { detectedFormat, toInputFormat } from './input-format.js';
+import { selectParams } from './params.js';
 
 const draft = (changes: Partial<Draft> = {}): Draft => ({ ...firstDraft, filename: 'a.py', ...changes });
 const functions = (...names: string[]) => Object.fromEntries(names.map((name) => [name, true])) as unknown as Functions;
@@ -28,7 +30,48 @@ describe('the draft of a job', () => {
     const edited = { ...clone, options: { env: 'KEPT\nOLD=a secret=1' } };
     expect(toSpec(edited, fields)['env']).toEqual({ KEPT: null, OLD: 'a secret=1' });
     expect(toCommandLine(edited, fields, 'none', [])).toBe('das run job.py --sandbox --env KEPT --env OLD');
-    expect(withoutSecrets(edited).options).toEqual({ env: 'KEPT' });
+    expect(toStoredDraft(edited).options).toEqual({ env: 'KEPT' });
+    expect(JSON.stringify(toStoredDraft(edited))).not.toContain('secret');
+  });
+
+  it('asks for its variables and files after each reload, until they are entered again', () => {
+    const files = [new File([], 'a.csv')];
+    const included = [new File([], 'ref.txt')];
+    const loaded = toStoredDraft(toStoredDraft(draft({ files, included, options: { env: 'A=1\nB=2' } })));
+    expect(listMissing(loaded, 'files')).toEqual([
+      'the variable A',
+      'the variable B',
+      'the input file a.csv',
+      'the included file ref.txt',
+    ]);
+    expect(listMissing(applyChanges(loaded, { files, included, options: { env: 'A=1\nB' } }), 'files')).toEqual([
+      'the variable B',
+    ]);
+  });
+
+  it('keeps a format only for the input for which it was chosen', () => {
+    const format = { ...detectedFormat, format: 'csv', delimiter: ';' } as const;
+    const choose = (name: string) => ({ files: [new File([], name)] });
+    const first = applyChanges(draft({ input: 'files', format }), choose('a.csv'));
+    const keeps = (before: Draft, changes: Partial<Draft>) => applyChanges(before, changes).format === format;
+    expect(keeps(first, choose('a.csv'))).toEqual(true);
+    expect(keeps(toStoredDraft(first), choose('a.csv'))).toEqual(true);
+    expect(keeps(first, choose('b.txt'))).toEqual(false);
+    expect(keeps(toStoredDraft(first), choose('b.txt'))).toEqual(false);
+    expect(keeps(first, { input: 'lines' })).toBe(false);
+    const typed = draft({ input: 'lines', lines: 'a;b', format });
+    expect(keeps(typed, { lines: 'a;c' })).toEqual(true);
+    expect(keeps(typed, { lines: '' })).toEqual(false);
+  });
+
+  it('sends only the parameters that the form shows', () => {
+    const params = { old: 1, size: 2, mode: 'gone', count: 'many' };
+    const properties = { size: { type: 'integer' }, mode: { enum: ['a'] }, count: { type: 'number' } };
+    expect(selectParams(draft({ params }), { properties })).toEqual({ size: 2 });
+    expect(selectParams(draft({ params }), undefined)).toEqual({});
+    expect(selectParams({ ...createDraft({ params: { old: 1 } }, fields, source), params }, undefined)).toEqual({
+      old: 1,
+    });
   });
 
   it('becomes a submission, also for a program', () => {
@@ -63,7 +106,7 @@ describe('the draft of a job', () => {
       `--input a --format csv --colsep ';' --header off`,
     );
     expect(toInputFormat(format)).toEqual({ format: 'csv', delimiter: ';', header: false });
-    expect(toInputFormat({ ...format, format: '' })).toEqual({ format: 'auto' });
+    expect(toInputFormat({ ...format, format: 'lines' })).toEqual({ format: 'lines' });
   });
 
   it('starts with the code and the failed items of another job', () => {

@@ -29,10 +29,7 @@ export const kinds: Readonly<Record<Kind, { readonly name: string; readonly file
 /** Where the items come from. `split`: the script creates them. `none`: the script needs none. `job`: the items of an earlier job. */
 export type InputKind = 'split' | 'none' | 'numbers' | 'grid' | 'lines' | 'files' | 'job';
 
-/**
- * The values that the user has entered in the form. Numbers are texts, because a field can be incomplete. Files are not part of the draft,
- * because they cannot be stored.
- */
+/** The values that the user has entered in the form. Numbers are texts, because a field can be incomplete. */
 export interface Draft {
   readonly kind: Kind;
   readonly filename: string;
@@ -43,6 +40,9 @@ export interface Draft {
   /** One `NAME=VALUES` on each line. */
   readonly grid: string;
   readonly lines: string;
+  readonly files: readonly File[];
+  /** Files for all items, like `--include`. */
+  readonly included: readonly File[];
   /** Whether each file is one item. Otherwise the items are the lines or rows of the files. */
   readonly isEachFile: boolean;
   readonly format: FormatDraft;
@@ -56,6 +56,12 @@ export interface Draft {
   /** The submission of that job, without the options that the form shows. */
   readonly original?: Original | undefined;
   readonly isOnlyFailed: boolean;
+  /** The names of what the browser has not stored, and the user has not entered again. */
+  readonly missing: Readonly<Record<'variables' | 'files' | 'included', readonly string[]>>;
+  /** The fields that the user has changed since the draft was opened or submitted. */
+  readonly edited: readonly string[];
+  /** The idempotency key of a submission whose outcome is unknown. */
+  readonly key?: string | undefined;
 }
 
 type Code = Partial<NonNullable<Submission['code']>>;
@@ -67,6 +73,7 @@ interface Original {
   readonly command?: Command | undefined;
   /** The names of the variables whose values the cluster can copy. */
   readonly env?: Submission['env'];
+  readonly params: Draft['params'];
   readonly others: object;
 }
 
@@ -126,6 +133,8 @@ export const defaults = {
   to: '1000',
   grid: '',
   lines: '',
+  files: [],
+  included: [],
   isEachFile: false,
   format: detectedFormat,
   isOnlyFailed: false,
@@ -133,18 +142,14 @@ export const defaults = {
   params: {},
   source: undefined,
   original: undefined,
+  missing: { variables: [], files: [], included: [] },
+  edited: [],
+  key: undefined,
 } as const satisfies Partial<Draft>;
 
 /** Returns an object without the fields at the given paths. */
 const omit = <T extends object>(object: T, paths: readonly string[], prefix = ''): T =>
   Object.fromEntries(Object.entries(object).filter(([key]) => !paths.includes(prefix + key))) as T;
-
-/** Returns a draft without the variables whose values the user has entered, because a browser writes its storage to the disk. */
-export function withoutSecrets(draft: Draft): Draft {
-  const { env = '', ...options } = draft.options;
-  const copied = env.split('\n').filter((line) => Object.hasOwn(draft.original?.env ?? {}, line));
-  return { ...draft, options: copied.length === 0 ? options : { ...options, env: copied.join('\n') } };
-}
 
 /** Creates a draft with the whole submission of an earlier job. */
 export function createDraft(
@@ -178,6 +183,7 @@ export function createDraft(
       code,
       command: command && omit(command, paths, 'command.'),
       env: options.env,
+      params,
       others: omit(options, [...paths, 'limits']),
     },
     params,

@@ -1,7 +1,7 @@
 import { type Draft, defaults } from './draft.js';
 
 /** An example script with a matching input. */
-type Example = Partial<Draft> & Pick<Draft, 'kind' | 'filename' | 'text'> & { readonly name: string };
+export type Example = Partial<Draft> & Pick<Draft, 'kind' | 'filename' | 'text'> & { readonly name: string };
 
 export const examples: readonly [Example, ...Example[]] = [
   {

@@ -1,9 +1,16 @@
 import ui from '../ui/ui.module.css';
-import type { FormatDraft } from './input-format.js';
+import { Flag } from './flag.js';
+import { type FormatDraft, mayBeTable } from './input-format.js';
 import styles from './submit.module.css';
 
-const formats = { '': 'Detect', csv: 'Table', ndjson: 'JSON lines', json: 'JSON array', lines: 'Lines of text' };
-const headers = { '': 'Detect', header: 'Names', 'no-header': 'Data' };
+const formats = {
+  '': 'Detect',
+  csv: 'Table (csv)',
+  ndjson: 'JSON lines (ndjson)',
+  json: 'JSON array (json)',
+  lines: 'Text (lines)',
+};
+const headers = { '': 'Detect', header: 'Names (on)', 'no-header': 'Data (off)' };
 
 interface Props {
   readonly value: FormatDraft;
@@ -14,7 +21,10 @@ interface Props {
 export function FormatFields({ value, onChange }: Props) {
   const renderChoice = (label: string, field: 'format' | 'header', names: Readonly<Record<string, string>>) => (
     <label>
-      {label}
+      <span>
+        {label}
+        <Flag name={field} />
+      </span>
       <select
         className={ui.field}
         value={value[field]}
@@ -31,11 +41,14 @@ export function FormatFields({ value, onChange }: Props) {
   return (
     <div className={styles.pairs}>
       {renderChoice('Format', 'format', formats)}
-      {value.format === 'csv' && (
+      {mayBeTable(value) && (
         <>
           {renderChoice('First row', 'header', headers)}
           <label>
-            Delimiter
+            <span>
+              Delimiter
+              <Flag name="colsep" />
+            </span>
             <input
               className={ui.field}
               value={value.delimiter}

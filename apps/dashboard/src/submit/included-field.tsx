@@ -2,22 +2,23 @@ import { formatBytes } from '@das/kernel';
 import { useRef } from 'react';
 import { formatCount } from '../format.js';
 import { Button } from '../ui/panel.js';
-import { getFilePath, listRoots } from './included-files.js';
+import { getFilePath, listRoots, takeFiles } from './included-files.js';
 import type { Draft } from './draft.js';
+import { Flag } from './flag.js';
 import styles from './submit.module.css';
 
-export interface IncludedProps {
+interface Props {
   readonly draft: Draft;
-  /** Files for all items, like `--include`. */
-  readonly included: readonly File[];
-  readonly setIncluded: (files: readonly File[]) => void;
+  readonly change: (changes: Partial<Draft>) => void;
 }
 
 /** Maximum number of selected files and folders that the form names. */
 const namedMax = 5;
 
 /** Selects the files for all items. */
-export function IncludedField({ draft, included: files, setIncluded }: IncludedProps) {
+export function IncludedField({ draft, change }: Props) {
+  const files = draft.included;
+  const setIncluded = (included: readonly File[]): void => change({ included });
   const replaces = draft.original?.code.bundle === undefined ? '' : ' They replace the files of the old job.';
   const input = useRef<HTMLInputElement>(null);
   const open = (isFolder: boolean): void => {
@@ -25,16 +26,17 @@ export function IncludedField({ draft, included: files, setIncluded }: IncludedP
     input.current?.click();
   };
   const add = (field: HTMLInputElement): void => {
-    setIncluded([...new Map([...files, ...(field.files ?? [])].map((file) => [getFilePath(file), file])).values()]);
-    // Otherwise the browser reports no change if the user selects the same file again.
-    field.value = '';
+    setIncluded([...new Map([...files, ...takeFiles(field)].map((file) => [getFilePath(file), file])).values()]);
   };
   const roots = listRoots(files);
   const names = `${roots.slice(0, namedMax).join(', ')}${roots.length > namedMax ? ', …' : ''}`;
   const bytes = files.reduce((sum, { size }) => sum + size, 0);
   return (
     <fieldset>
-      <legend>Included files</legend>
+      <legend>
+        Included files
+        <Flag name="include" />
+      </legend>
       <div className={styles.range}>
         <Button small onClick={() => open(false)}>
           Add files

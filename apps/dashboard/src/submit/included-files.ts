@@ -35,3 +35,21 @@ export async function packIncluded(
   const archive = new Blob([zipSync(Object.fromEntries(contents), { level: 0, mtime: '2000-01-01' })]);
   return { code: isScript ? { filename, entry: filename } : { ...code, bundle: undefined }, archive };
 }
+
+/** Returns the files that the user has selected, and empties the field. Otherwise the browser reports no change for the same file. */
+export function takeFiles(field: HTMLInputElement): File[] {
+  const files = [...(field.files ?? [])];
+  field.value = '';
+  return files;
+}
+
+/** A browser refuses to read a file that has changed since it was selected. @throws Error with a message for the user in this case. */
+export async function checkUnchanged(files: readonly File[]): Promise<void> {
+  for (const file of files) {
+    const reader = file.stream().getReader();
+    await reader.read().catch(() => {
+      throw new Error(`${getFilePath(file)} has changed on the disk since you selected it. Select it again.`);
+    });
+    await reader.cancel();
+  }
+}

@@ -1,17 +1,19 @@
 import { formatBytes } from '@das/kernel';
+import { useRef } from 'react';
 import { formatCount } from '../format.js';
 import { Button } from '../ui/panel.js';
 import ui from '../ui/ui.module.css';
 import type { Draft, InputKind } from './draft.js';
+import { Flag } from './flag.js';
 import { FormatFields } from './format-fields.js';
+import { takeFiles } from './included-files.js';
+import { detectedFormat } from './input-format.js';
 import styles from './submit.module.css';
 
 export interface InputProps {
   readonly draft: Draft;
   readonly change: (changes: Partial<Draft>) => void;
   readonly input: InputKind;
-  readonly files: readonly File[];
-  readonly setFiles: (files: readonly File[]) => void;
 }
 
 const choices = [
@@ -22,13 +24,16 @@ const choices = [
   { kind: 'files', name: 'Files' },
 ] as const;
 
+const flags: Partial<Record<InputKind, string>> = { numbers: 'range', grid: 'grid', lines: 'input', files: 'input' };
+
 /** Selects where the items come from. If the script defines `split`, no other input is possible. */
 export function InputFields(props: InputProps) {
   const { draft, change, input } = props;
   const { source } = draft;
+  const flag = flags[input];
   return (
     <fieldset>
-      <legend>Input</legend>
+      <legend>Input{flag !== undefined && <Flag name={flag} />}</legend>
       {input === 'none' ? (
         <p>main(params) runs once, without items.</p>
       ) : (
@@ -58,7 +63,7 @@ export function InputFields(props: InputProps) {
   );
 }
 
-function Fields({ draft, change, input, files, setFiles }: InputProps) {
+function Fields({ draft, change, input }: InputProps) {
   switch (input) {
     case 'none':
       return null;
@@ -99,12 +104,16 @@ function Fields({ draft, change, input, files, setFiles }: InputProps) {
           rows={6}
           value={draft.lines}
           onChange={({ target }) => change({ lines: target.value })}
+          onPaste={({ currentTarget: { value, selectionStart, selectionEnd } }) => {
+            // Text that replaces all lines is another input.
+            if (value !== '' && selectionEnd - selectionStart === value.length) change({ format: detectedFormat });
+          }}
           required
           spellCheck={false}
         />
       );
     case 'files':
-      return <FileFields draft={draft} change={change} files={files} setFiles={setFiles} />;
+      return <FileFields draft={draft} change={change} />;
     case 'job':
       return (
         <label className={styles.box}>
@@ -114,26 +123,32 @@ function Fields({ draft, change, input, files, setFiles }: InputProps) {
             disabled={draft.source?.failed === 0}
             onChange={({ target }) => change({ isOnlyFailed: target.checked })}
           />
-          Run only the items without a result, and keep the existing results
+          Run only the items without a result, and keep the existing results (without --all)
         </label>
       );
   }
 }
 
-function FileFields({ draft, change, files, setFiles }: Omit<InputProps, 'input'>) {
+function FileFields({ draft, change }: Omit<InputProps, 'input'>) {
+  const { files } = draft;
+  const field = useRef<HTMLInputElement>(null);
   const bytes = files.reduce((sum, { size }) => sum + size, 0);
   const [first] = files;
   return (
     <>
-      <input
-        type="file"
-        aria-label="Files"
-        multiple
-        // Files that were dropped on the page count as input, but do not appear in this field. So the field is required only if there are
-        // no files at all.
-        required={files.length === 0}
-        onChange={({ target }) => setFiles([...(target.files ?? [])])}
-      />
+      <div className={styles.range}>
+        <Button small onClick={() => field.current?.click()}>
+          Choose files
+        </Button>
+        <input
+          ref={field}
+          type="file"
+          aria-label="Files"
+          multiple
+          hidden
+          onChange={({ target }) => change({ files: takeFiles(target) })}
+        />
+      </div>
       {first !== undefined && (
         <p>
           {files.length === 1 ? first.name : formatCount(files.length, 'file')}, {formatBytes(bytes)}
@@ -145,7 +160,10 @@ function FileFields({ draft, change, files, setFiles }: Omit<InputProps, 'input'
           checked={draft.isEachFile}
           onChange={({ target }) => change({ isEachFile: target.checked })}
         />
-        Each file is one item, for example an image
+        <span>
+          Each file is one item, for example an image
+          <Flag name="files" />
+        </span>
       </label>
       {!draft.isEachFile && <p>The items are the lines, rows or JSON values of the files.</p>}
     </>

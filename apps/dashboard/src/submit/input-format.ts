@@ -7,15 +7,22 @@ export interface FormatDraft {
 
 export const detectedFormat: FormatDraft = { format: '', delimiter: '', header: '' };
 
-/** Returns the field `input` of a submission. The header and the delimiter are only shown, and only sent, for tables. */
-export function toInputFormat({ format, delimiter, header }: FormatDraft) {
-  if (format !== 'csv') return { format: format || 'auto' };
-  return { format, ...(delimiter !== '' && { delimiter }), ...(header !== '' && { header: header === 'header' }) };
+/** The header and the delimiter are only shown, and only sent, if the input can be a table. */
+export const mayBeTable = ({ format }: FormatDraft): boolean => format === '' || format === 'csv';
+
+/** Returns the field `input` of a submission. */
+export function toInputFormat(draft: FormatDraft) {
+  const { format, delimiter, header } = draft;
+  const table = { ...(delimiter !== '' && { delimiter }), ...(header !== '' && { header: header === 'header' }) };
+  return { format: format || 'auto', ...(mayBeTable(draft) && table) };
 }
 
 /** Returns the words of a command line with the same effect. They are not quoted. */
-export function toFormatWords({ format, delimiter, header }: FormatDraft): string[] {
-  if (format !== 'csv') return format === '' ? [] : ['--format', format];
-  const words = ['--format', format, ...(delimiter === '' ? [] : ['--colsep', delimiter])];
-  return header === '' ? words : [...words, '--header', header === 'header' ? 'on' : 'off'];
+export function toFormatWords(draft: FormatDraft): string[] {
+  const { format, delimiter, header } = toInputFormat(draft);
+  return [
+    ...(format === 'auto' ? [] : ['--format', format]),
+    ...(delimiter === undefined ? [] : ['--colsep', delimiter]),
+    ...(header === undefined ? [] : ['--header', header ? 'on' : 'off']),
+  ];
 }

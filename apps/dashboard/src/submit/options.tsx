@@ -3,28 +3,28 @@ import { useLive } from '../live/connection.js';
 import { formatCount } from '../format.js';
 import { CommandLine } from '../ui/panel.js';
 import ui from '../ui/ui.module.css';
-import { IncludedField, type IncludedProps } from './included-field.js';
+import { IncludedField } from './included-field.js';
 import { listRoots } from './included-files.js';
 import { toCommandLine } from './command-line.js';
 import { InputFields, type InputProps } from './input-fields.js';
 import { OptionFields } from './option-fields.js';
 import { ParamFields } from './param-fields.js';
+import type { ParamsSchema } from './params.js';
 import styles from './submit.module.css';
 
-interface Props extends InputProps, IncludedProps {
+interface Props extends InputProps {
   readonly fields: readonly OptionField[];
-  /** JSON Schema of the parameters that the script describes. */
-  readonly schema: Readonly<Record<string, unknown>> | undefined;
+  readonly schema: ParamsSchema;
 }
 
 /** The input, the options, and the command line that submits the same job. */
-export function Options({ draft, change, input, files, setFiles, included, setIncluded, fields, schema }: Props) {
+export function Options({ draft, change, input, fields, schema }: Props) {
   const { slots, jobs } = useLive('cluster') ?? {};
   return (
     <section className={`${ui.panel} ${styles.options}`} aria-label="Input and rules">
-      {schema !== undefined && <ParamFields schema={schema} params={draft.params} change={change} />}
-      <InputFields draft={draft} change={change} input={input} files={files} setFiles={setFiles} />
-      <IncludedField draft={draft} included={included} setIncluded={setIncluded} />
+      <ParamFields schema={schema} params={draft.params} change={change} />
+      <InputFields draft={draft} change={change} input={input} />
+      <IncludedField draft={draft} change={change} />
       <OptionFields draft={draft} fields={fields} change={change} />
       {slots !== undefined && jobs !== undefined && (
         <p>
@@ -37,8 +37,8 @@ export function Options({ draft, change, input, files, setFiles, included, setIn
           draft,
           fields,
           input,
-          files.map(({ name }) => name),
-          listRoots(included),
+          draft.files.map(({ name }) => name),
+          listRoots(draft.included),
         )}
       />
     </section>

@@ -1,38 +1,17 @@
 import type { Functions } from '@das/contracts';
-import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { type ComponentProps, Suspense, lazy, useMemo, useRef, useState } from 'react';
-import { client } from '../api.js';
 import { ErrorBoundary } from '../ui/error-boundary.js';
 import { Button, Loading } from '../ui/panel.js';
-import { useSettled } from '../ui/settled.js';
 import { StateShape } from '../ui/state.js';
 import ui from '../ui/ui.module.css';
 import { kinds, toCode, type Draft, type Kind } from './draft.js';
 import type EditorView from './editor.js';
 import type { Marked } from './editor.js';
-import { examples, toDraft } from './examples.js';
+import { type Example, examples } from './examples.js';
+import { takeFiles } from './included-files.js';
+import type { useInspection } from './inspection.js';
 import styles from './submit.module.css';
 import { type Sample, SamplePanel } from './sample.js';
-
-/** Time after the last key press before the script is checked (ms). */
-const typingMs = 400;
-
-/** Checks the script without running it: which functions does it define, and where is its first syntax error? */
-export function useInspection({ kind, filename, text }: Draft) {
-  const settled = useSettled(text, typingMs);
-  // A command that starts with `#!` is not checked, because it can have any language.
-  const isChecked = settled.trim() !== '' && !(kind === 'command' && settled.startsWith('#!'));
-  const language = kind === 'command' ? { language: kind } : {};
-  const query = useQuery({
-    queryKey: ['inspect', kind, filename, settled],
-    queryFn: () => client.call('POST /v1/scripts/inspect', { ...language, filename, text: settled }),
-    enabled: isChecked,
-    placeholderData: keepPreviousData,
-    staleTime: Infinity,
-    gcTime: 10_000,
-  });
-  return { ...query, isChecked };
-}
 
 interface Props {
   readonly draft: Draft;
@@ -42,11 +21,12 @@ interface Props {
   readonly sample: Sample;
   /** A message about opened files. */
   readonly notice: string;
+  readonly onExample: (example: Example) => void;
   readonly onFiles: (files: readonly File[]) => void;
 }
 
 /** The editor, the check of the script, and the results of the last sample. */
-export function ScriptPanel({ draft, change, inspection, marked, sample, notice, onFiles }: Props) {
+export function ScriptPanel({ draft, change, inspection, marked, sample, notice, onExample, onFiles }: Props) {
   const open = useRef<HTMLInputElement>(null);
   const { line, column, message } = marked ?? {};
   // Creates a new object only if the error has changed, because the editor draws the error again for each new object.
@@ -87,7 +67,7 @@ export function ScriptPanel({ draft, change, inspection, marked, sample, notice,
           value=""
           onChange={({ target }) => {
             const example = examples.find(({ name }) => name === target.value);
-            if (example !== undefined) change(toDraft(example));
+            if (example !== undefined) onExample(example);
           }}
         >
           <option value="">Examples</option>
@@ -100,7 +80,7 @@ export function ScriptPanel({ draft, change, inspection, marked, sample, notice,
         <Button small onClick={() => open.current?.click()}>
           Open files
         </Button>
-        <input ref={open} type="file" multiple hidden onChange={({ target }) => onFiles([...(target.files ?? [])])} />
+        <input ref={open} type="file" multiple hidden onChange={({ target }) => onFiles(takeFiles(target))} />
       </div>
       <ErrorBoundary what="The editor" heading="h2">
         <Editor text={draft.text} kind={draft.kind} marked={shown} onChange={(text) => change({ text })} />

@@ -1,9 +1,13 @@
 import type { JobView, OptionField } from '@das/contracts';
 import { client } from '../api.js';
 import { type KeyHeader, submitOnce } from '../submit-once.js';
-import { getFilePath, packIncluded } from './included-files.js';
-import { type Draft, type InputKind, listGridLines, toCode, toSpec } from './draft.js';
+import { checkUnchanged, getFilePath, packIncluded } from './included-files.js';
+import { type Draft, type InputKind, listGridLines, toCode, toInputKind, toSpec } from './draft.js';
+import { listMissing } from './draft-changes.js';
 import { toInputFormat } from './input-format.js';
+import { inspect } from './inspection.js';
+import { selectParams } from './params.js';
+import { updateDraft } from './use-draft.js';
 
 /** Number of items that a sample runs. */
 export const sampleItems = 10;
@@ -15,11 +19,10 @@ const uploadsMax = 4;
 /** Everything that the user has entered and selected. */
 interface Form {
   readonly draft: Draft;
-  readonly fields: readonly OptionField[];
+  readonly fields: Fields;
   readonly input: InputKind;
-  readonly files: readonly File[];
-  readonly included: readonly File[];
 }
+type Fields = readonly OptionField[];
 
 /** The field `input` of a submission, and the files whose lines or rows are the items. */
 interface Items {
@@ -28,36 +31,56 @@ interface Items {
 }
 
 /**
- * Submits a job with its input. If the call is repeated after an error, the cluster still creates only one job.
- * @throws RequestError; Error if the files cannot be included.
+ * Calls `start` with the input and the parameters that the script needs. The user may submit before the form has checked the script.
+ * @throws the errors of `start`; Error with a message for the user if files or variables are missing, or if a file has changed.
  */
-export function startJob(form: Form): Promise<JobView> {
-  const { source, isOnlyFailed } = form.draft;
-  return submitOnce(describeContent('job', form), async (header) => {
-    if (form.input !== 'job' || source === undefined) return send(form, await prepareItems(form), header);
-    return send(form, { input: { job: source.id, retry: isOnlyFailed ? 'failed' : 'all' } }, header);
-  });
+async function withForm(draft: Draft, fields: Fields, start: (form: Form) => Promise<JobView>): Promise<JobView> {
+  const { functions, params: schema } = (await inspect(draft)) ?? {};
+  const input = toInputKind(draft, functions);
+  if (listMissing(draft, input).length > 0)
+    throw new Error('Nothing was submitted, because files or variables are missing.');
+  if (input === 'files' && draft.files.length === 0) throw new Error('Choose at least one file as the input.');
+  try {
+    return await start({ draft: { ...draft, params: selectParams(draft, schema) }, fields, input });
+  } catch (error) {
+    // The browser reports a changed file like a lost connection.
+    await checkUnchanged([...(input === 'files' ? draft.files : []), ...draft.included]);
+    throw error;
+  }
+}
+
+/**
+ * Submits a job with its input. If the call is repeated after an error, also after a reload, the cluster still creates only one job.
+ * @throws RequestError; Error with a message for the user if the form is incomplete, or if the files cannot be sent.
+ */
+export async function startJob(draft: Draft, fields: Fields): Promise<JobView> {
+  const { source, isOnlyFailed } = draft;
+  const place = { key: draft.key, keep: (key?: string) => updateDraft((before) => ({ ...before, key })) };
+  const job = await withForm(draft, fields, (form) =>
+    submitOnce(place, async (header) => {
+      if (form.input !== 'job' || source === undefined) return send(form, await prepareItems(form), header);
+      return send(form, { input: { job: source.id, retry: isOnlyFailed ? 'failed' : 'all' } }, header);
+    }),
+  );
+  // Each change creates a new list. So changes that the user has made in the meantime still count as not submitted.
+  await updateDraft((before) => (before.edited === draft.edited ? { ...before, edited: [] } : before));
+  return job;
 }
 
 /**
  * Runs the first items as a sample. Resolves when the sample has ended, or after {@link sampleWaitMs} if it is still running.
  * @throws the errors of {@link startJob}.
  */
-export function startSample(form: Form): Promise<JobView> {
-  const { source, isOnlyFailed } = form.draft;
-  return submitOnce(describeContent('sample', form), async (header) => {
-    if (form.input !== 'job' || source === undefined) return send(form, await prepareItems(form), header, true);
-    const parts = [new File([await readItems(source, isOnlyFailed)], 'items.ndjson')];
-    const { inputFiles } = await client.call('GET /v1/jobs/{id}', { job: source.id });
-    return send(form, { input: { format: inputFiles === true ? 'files' : 'ndjson' }, parts }, header, true);
-  });
-}
-
-/** Returns a text that identifies the content of a submission. A repeated submission has the same text. */
-function describeContent(what: string, { draft, input, files, included }: Form): string {
-  const lists = [files, included];
-  const described = lists.map((list) => list.map((file) => [getFilePath(file), file.size, file.lastModified]));
-  return JSON.stringify([what, draft, input, described]);
+export function startSample(draft: Draft, fields: Fields): Promise<JobView> {
+  const { source, isOnlyFailed } = draft;
+  return withForm(draft, fields, (form) =>
+    submitOnce({ key: undefined, keep: () => undefined }, async (header) => {
+      if (form.input !== 'job' || source === undefined) return send(form, await prepareItems(form), header, true);
+      const parts = [new File([await readItems(source, isOnlyFailed)], 'items.ndjson')];
+      const { inputFiles } = await client.call('GET /v1/jobs/{id}', { job: source.id });
+      return send(form, { input: { format: inputFiles === true ? 'files' : 'ndjson' }, parts }, header, true);
+    }),
+  );
 }
 
 /** Returns the first items of a job, or the first items that failed. */
@@ -73,7 +96,8 @@ async function readItems({ id }: NonNullable<Draft['source']>, isOnlyFailed: boo
 }
 
 /** Uploads the files that are items. */
-async function prepareItems({ draft, input, files }: Form): Promise<Items> {
+async function prepareItems({ draft, input }: Form): Promise<Items> {
+  const { files } = draft;
   if (input === 'grid') return { input: { grid: listGridLines(draft) } };
   if (input === 'numbers') return { input: { range: [Number(draft.from), Number(draft.to)] } };
   if (input !== 'lines' && input !== 'files') return {};
@@ -83,7 +107,8 @@ async function prepareItems({ draft, input, files }: Form): Promise<Items> {
 }
 
 async function send(form: Form, { input, parts }: Items, headers: KeyHeader, isSample = false): Promise<JobView> {
-  const { draft, fields, included } = form;
+  const { draft, fields } = form;
+  const { included } = draft;
   const packed = included.length > 0 && (await packIncluded(draft, toCode(draft).code, included));
   // The node validates the submission.
   const spec: object = {

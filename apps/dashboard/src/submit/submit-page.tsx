@@ -1,94 +1,78 @@
-import { useMutation } from '@tanstack/react-query';
-import { useEffect, useEffectEvent, useRef, useState, type DragEvent, type SyntheticEvent } from 'react';
-import { RequestError } from '../api.js';
+import { useMutation, useQuery } from '@tanstack/react-query';
+import { useEffect, useEffectEvent, useRef, type SyntheticEvent } from 'react';
+import { describeError, useSupport } from '../api.js';
+import { formatNumber } from '../format.js';
 import { useLive } from '../live/connection.js';
 import { useTitle } from '../route.js';
 import { Button, Failed, Loading } from '../ui/panel.js';
 import ui from '../ui/ui.module.css';
-import { findKind, findRaisingLine, isScript, toInputKind, type Draft } from './draft.js';
+import { Clone } from './clone.js';
+import { listMissing } from './draft-changes.js';
+import { defaults, findRaisingLine, toInputKind } from './draft.js';
 import type { Marked } from './editor.js';
+import { fieldsQuery } from './fields-query.js';
+import { useInspection } from './inspection.js';
 import type { FormProps } from './option-fields.js';
 import { Options } from './options.js';
-import { ScriptPanel, useInspection } from './script-panel.js';
+import { selectParams } from './params.js';
+import { ScriptPanel } from './script-panel.js';
 import { startJob, startSample, sampleItems } from './start-job.js';
 import styles from './submit.module.css';
 import { useSample } from './sample.js';
-import { useDraft } from './use-draft.js';
-
-/** Maximum size of a script (bytes). */
-const scriptBytesMax = 512 * 1024;
-
-/** The files of the input, and the included files. A script among the opened or dropped files replaces the text of the editor. */
-function useFiles(change: (changes: Partial<Draft>) => void) {
-  const [files, setFiles] = useState<readonly File[]>([]);
-  const [included, setIncluded] = useState<readonly File[]>([]);
-  const [notice, setNotice] = useState('');
-  const take = async (taken: readonly File[]): Promise<void> => {
-    const [script, ...more] = taken.filter(({ name }) => isScript(name));
-    const data = taken.filter(({ name }) => !isScript(name));
-    const isTooLarge = script !== undefined && script.size > scriptBytesMax;
-    if (script !== undefined && !isTooLarge)
-      change({ kind: findKind(script.name), filename: script.name, text: await script.text() });
-    if (data.length > 0) {
-      setFiles(data);
-      change({ input: 'files' });
-    }
-    if (isTooLarge) setNotice(`${script.name} is larger than 512 kB.`);
-    else setNotice(more.length === 0 ? '' : 'Only the first script was opened. das run FOLDER sends several files.');
-  };
-  const drop = (event: DragEvent): void => {
-    if (event.dataTransfer.files.length === 0) return;
-    // Prevents the editor from inserting the text of the dropped files.
-    event.preventDefault();
-    event.stopPropagation();
-    void take([...event.dataTransfer.files]);
-  };
-  return { files, setFiles, included, setIncluded, notice, take, drop };
-}
+import { changeDraft, useDraft } from './use-draft.js';
+import { useOpener } from './use-opener.js';
 
 /**
  * The page on which the user writes a script, tries it with a few items, and submits it. With `?from=ID`, it starts with the script of
  * another job.
  */
 export function SubmitPage({ query }: { readonly query: URLSearchParams }) {
-  const { draft, change, fields, error, refetch } = useDraft(query.get('from'));
+  const draft = useDraft()?.draft;
+  const { data: fields, error, refetch } = useQuery(fieldsQuery);
+  const from = query.get('from');
   useTitle('Submit a job · DAS Node');
+  if (!useSupport('POST /v1/jobs')) return <ReadOnly />;
   if (error !== null) return <Failed error={error} retry={() => void refetch()} />;
-  if (fields === undefined) return <Loading />;
-  return <SubmitForm draft={draft} fields={fields} change={change} />;
+  if (fields === undefined || draft === undefined) return <Loading />;
+  return from === null ? (
+    <SubmitForm draft={draft} fields={fields} change={changeDraft} />
+  ) : (
+    <Clone id={from} draft={draft} />
+  );
 }
 
+const ReadOnly = () => (
+  <div>
+    <h1>Your token cannot submit jobs</h1>
+    <p>
+      Ask an admin for a token with the scope <code>submit</code>.
+    </p>
+  </div>
+);
+
 function SubmitForm({ draft, fields, change }: FormProps) {
-  const { files, setFiles, included, setIncluded, notice, take, drop } = useFiles(change);
+  const { notice, question, openExample, openFiles, drop } = useOpener(draft);
   const inspection = useInspection(draft);
   const input = toInputKind(draft, inspection.data?.functions);
+  const schema = inspection.data?.params;
   const form = useRef<HTMLFormElement>(null);
   const submission = useMutation({
-    mutationFn: () => startJob({ draft, fields, input, files, included }),
+    mutationFn: () => startJob(draft, fields),
     onSuccess: ({ id }) => (window.location.hash = `/jobs/${id}`),
   });
-  const started = useMutation({ mutationFn: () => startSample({ draft, fields, input, files, included }) });
+  const started = useMutation({ mutationFn: () => startSample(draft, fields) });
   const sample = useSample(started.data);
   const { reset } = started;
   // When the user opens another script, the results of the last sample are removed, because they belong to the previous script.
   useEffect(() => reset(), [draft.filename, reset]);
   const start = ({ mutate, isPending }: typeof submission): void => {
-    if (!isPending && form.current?.reportValidity() === true) mutate();
+    if (!isPending && question === undefined && form.current?.reportValidity() === true) mutate();
   };
   const submit = (event: SyntheticEvent): void => {
     event.preventDefault();
     start(submission);
   };
-  const handleKey = useEffectEvent((event: KeyboardEvent): void => {
-    if (event.key !== 'Enter' || !(event.ctrlKey || event.metaKey)) return;
-    event.preventDefault();
-    start(submission);
-  });
-  useEffect(() => {
-    const handle = (event: KeyboardEvent): void => handleKey(event);
-    window.addEventListener('keydown', handle);
-    return () => window.removeEventListener('keydown', handle);
-  }, []);
+  useControlEnter(() => start(submission));
   return (
     <form ref={form} onSubmit={submit} onDragOver={(event) => event.preventDefault()} onDropCapture={drop}>
       <Head
@@ -102,7 +86,8 @@ function SubmitForm({ draft, fields, change }: FormProps) {
           stored items of the old job.
         </p>
       )}
-      <Problem error={submission.error ?? started.error} />
+      <Problem error={(submission.submittedAt > started.submittedAt ? submission : started).error} />
+      <Missing names={listMissing(draft, input)} />
       <div className={`${ui.columns} ${styles.columns}`}>
         <ScriptPanel
           draft={draft}
@@ -111,22 +96,33 @@ function SubmitForm({ draft, fields, change }: FormProps) {
           marked={findMarked(inspection, sample.job?.failure, draft.filename)}
           sample={sample}
           notice={notice}
-          onFiles={(taken) => void take(taken)}
+          onExample={openExample}
+          onFiles={(taken) => void openFiles(taken)}
         />
         <Options
-          draft={draft}
+          draft={{ ...draft, params: selectParams(draft, schema) }}
           change={change}
           input={input}
-          files={files}
-          setFiles={setFiles}
-          included={included}
-          setIncluded={setIncluded}
           fields={fields}
-          schema={inspection.data?.params}
+          schema={schema}
         />
       </div>
+      {question}
     </form>
   );
+}
+
+function useControlEnter(act: () => void): void {
+  const handleKey = useEffectEvent((event: KeyboardEvent): void => {
+    if (event.key !== 'Enter' || !(event.ctrlKey || event.metaKey)) return;
+    event.preventDefault();
+    act();
+  });
+  useEffect(() => {
+    const handle = (event: KeyboardEvent): void => handleKey(event);
+    window.addEventListener('keydown', handle);
+    return () => window.removeEventListener('keydown', handle);
+  }, []);
 }
 
 interface HeadProps {
@@ -135,8 +131,11 @@ interface HeadProps {
   readonly onTry: () => void;
 }
 
+const storageTexts = { saving: 'Saving', saved: 'Draft saved', failed: 'The browser cannot save the draft' };
+
 function Head({ title, isBusy, onTry }: HeadProps) {
   const isDisabled = useLive('connection')?.state === 'lost' || isBusy;
+  const storage = useDraft()?.storage;
   return (
     <div className={ui.head}>
       <div>
@@ -144,6 +143,9 @@ function Head({ title, isBusy, onTry }: HeadProps) {
         <p>The cluster calls the functions of a script for every item, and returns the results in order.</p>
       </div>
       <div className={ui.actions}>
+        <span className={`${styles.storage} ${storage === 'failed' ? ui.failed : ui.quiet}`}>
+          {storage && storageTexts[storage]}
+        </span>
         <Button disabled={isDisabled} onClick={onTry}>
           Try {sampleItems} items
         </Button>
@@ -155,11 +157,32 @@ function Head({ title, isBusy, onTry }: HeadProps) {
   );
 }
 
+/** Scrolls to the error, because Ctrl+Enter also submits from the end of the form. */
 function Problem({ error }: { readonly error: Error | null }) {
+  const box = useRef<HTMLParagraphElement>(null);
+  useEffect(() => void box.current?.scrollIntoView({ block: 'nearest' }), [error]);
   if (error === null) return null;
   return (
-    <p role="alert" className={`${ui.panel} ${styles.problem}`}>
-      <b>{error.message}</b> {error instanceof RequestError && error.hint}
+    <p ref={box} role="alert" className={`${ui.panel} ${styles.problem}`}>
+      {describeError(error)}
+    </p>
+  );
+}
+
+/** Maximum number of missing files and variables that the form names. */
+const namedMax = 10;
+
+function Missing({ names }: { readonly names: readonly string[] }) {
+  if (names.length === 0) return null;
+  const more = names.length > namedMax ? ` and ${formatNumber(names.length - namedMax)} more` : '';
+  return (
+    <p role="note" className={`${ui.panel} ${styles.problem}`}>
+      The browser does not store files and the values of variables. <b>Enter these again:</b>{' '}
+      {names.slice(0, namedMax).join(', ')}
+      {more}.{' '}
+      <Button small onClick={() => changeDraft({ missing: defaults.missing })}>
+        Continue without them
+      </Button>
     </p>
   );
 }

@@ -73,6 +73,7 @@ export function toAttempts({ spans, itemMs }: Pick<Timeline, 'spans' | 'itemMs'>
  * estimated from the job's median time per item. Without this estimate, the speed of the job would seem to drop at the end.
  */
 function findRate(outcome: AttemptOutcome, itemsPerMs: number, itemMs: number): number {
-  if (outcome === 'done' || outcome === 'again') return 1_000 * itemsPerMs;
+  // An attempt with one failed item can have completed hundreds of others.
+  if (outcome === 'done' || outcome === 'again' || outcome === 'failed') return 1_000 * itemsPerMs;
   return outcome === 'running' && itemMs > 0 ? 1_000 * Math.min(itemsPerMs, 1 / itemMs) : 0;
 }

@@ -184,6 +184,10 @@ describe('columns', () => {
     expect([...rates]).toEqual([300, 100]);
   });
 
+  it('counts the items of an attempt in which one item has failed', () => {
+    expect([...measureRate(axis, toAttempts(timelineOf([[0, 0, 50, 'failed']])), 2)]).toEqual([200, 0]);
+  });
+
   it('reads large jobs from bins, and later attempts from the list', () => {
     const bins = { from: 1_000, stepMs: 50, busy: [[100], [50]], pace: [[100], [200]] };
     const rates = Float32Array.of(1, 2);

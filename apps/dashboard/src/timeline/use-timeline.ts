@@ -3,6 +3,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useEffect, useMemo, useRef } from 'react';
 import { client, queries } from '../api.js';
 import { onSpans, useLive } from '../live/connection.js';
+import { hasEnded } from '../live/use-job.js';
 import type { Period } from './axis.js';
 import { type AttemptsEvent, mergeSpans, prepareTimeline } from './merge-spans.js';
 
@@ -30,7 +31,8 @@ export function useTimeline(job: JobView, view: Period | undefined, nodes: strin
     queryKey: ['timeline', job.id],
     queryFn: async () => addLatest(await client.call('GET /v1/jobs/{id}/timeline', { job: job.id }), latest.current),
     structuralSharing: false,
-    staleTime: Infinity,
+    // While the panel is not shown, nothing adds the new attempts.
+    staleTime: ({ state }) => (state.data?.endedAt === undefined ? 0 : Infinity),
   });
   useEffect(() => {
     latest.current = undefined;
@@ -48,6 +50,8 @@ export function useTimeline(job: JobView, view: Period | undefined, nodes: strin
   const isDuring = change !== undefined && change.at <= (timeline?.endedAt ?? Infinity);
   const requestAgain = () => void queries.invalidateQueries({ queryKey: ['timeline', job.id] });
   useChange(state, requestAgain);
+  // A request that was already sent when the job ended is not repeated, and its response can be from before the end.
+  useChange(String(timeline !== undefined && timeline.endedAt === undefined && hasEnded(job)), requestAgain);
   useChange(isDuring ? `${change.at} ${change.what}` : undefined, requestAgain);
   const some = useSelected(job.id, nodes);
   const whole = nodes === undefined ? timeline : some.data;
