@@ -60,7 +60,16 @@ export const projects = {
   'libs/jobs/bundles': { das: ['kernel', 'contracts'], npm: ['tar', 'yauzl', 'ignore', 'iconv-lite'], node: true },
   'libs/jobs/input': {
     das: [],
-    npm: ['lossless-json', 'csv-parse', 'hyparquet', 'hyparquet-compressors', 'hyparquet-writer'],
+    npm: [
+      'lossless-json',
+      'csv-parse',
+      'hyparquet',
+      'hyparquet-compressors',
+      'hyparquet-writer',
+      'fflate',
+      'sax',
+      'yauzl',
+    ],
     node: true,
   },
   'libs/jobs/objects': {

@@ -159,6 +159,7 @@ export const table = {
   java: { programs: ['javac'], apt: ['default-jdk-headless'] },
   gcc: { programs: ['gcc'], apt: ['gcc'] },
   r: { programs: ['Rscript'], apt: ['r-base-core'] },
+  calc: { paths: ['/usr/lib/libreoffice/program/libsclo.so'], programs: ['soffice'], apt: ['libreoffice-calc-nogui'] },
   ffmpeg: { programs: ['ffmpeg'], apt: ['ffmpeg'] },
   fonts: { paths: ['/usr/share/fonts/truetype/dejavu'], apt: ['fonts-dejavu-core'] },
   tesseract: { programs: ['tesseract'], apt: ['tesseract-ocr'] },

@@ -116,6 +116,20 @@ describe('das', () => {
     );
   });
 
+  it('closes its connection after an early refusal, so that the process can end', async () => {
+    const closed = Promise.withResolvers<unknown>();
+    routes['POST /v1/jobs'] = (request, response) => {
+      // Only the client can close this connection.
+      request.socket.on('close', closed.resolve).setTimeout(0);
+      request.socket.setTimeout = () => request.socket;
+      request.resume();
+      response.writeHead(413).end('{}');
+    };
+    writeFileSync(join(cwd, 'big.ndjson'), 'x'.repeat(30_000_000));
+    await das(['run', 'job.py', '--input', 'big.ndjson']);
+    await expect(closed.promise).resolves.toBeDefined();
+  });
+
   it('prints an error response that arrives while the input is still being sent, and exits with 2', async () => {
     const problem = {
       type: 't',

@@ -66,7 +66,7 @@ describe('the result of a job', () => {
     expect(gunzipSync(readFileSync(join(stub.cwd, 'r.csv.gz'))).toString()).toBe(table);
   });
 
-  it.each(['r.xlsx', 'r.csv.zst', 'r.parquet.gz'])(
+  it.each(['r.xls', 'r.xlsx.gz', 'r.csv.zst', 'r.parquet.gz'])(
     'is not written under the name of another format: %s',
     async (name) => {
       for (const command of [

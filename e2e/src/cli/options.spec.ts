@@ -60,6 +60,7 @@ beforeAll(() =>
     'program.sh': shellText,
     'items.txt': '1\n',
     'rows.txt': 'a|b\nx|y\n',
+    'accent.txt': 'é\n',
     'numbers.csv': '1,2\n3,4\n',
     'ref.txt': 'included\n',
     'job.env': 'KEY=value\n',
@@ -168,6 +169,8 @@ const cases: Record<string, Case> = {
   '--colsep': hasItems('{"a":"x","b":"y"}\n', '--input', 'rows.txt', '--colsep', '|'),
   '--header on': hasItems('{"1":"3","2":"4"}\n', '--input', 'numbers.csv', '--header', 'on'),
   '--header off': hasItems('["1","2"]\n["3","4"]\n', '--input', 'numbers.csv', '--header', 'off'),
+  '--skip-rows': hasItems('["3","4"]\n', '--input', 'numbers.csv', '--skip-rows', '1', '--header', 'off'),
+  '--encoding': hasItems('"Ã©"\n', '--input', 'accent.txt', '--encoding', 'windows-1252'),
   '--include': {
     words: ['--include', 'ref.txt'],
     check: has({ code: { bundle: expect.any(String) } }),
@@ -197,6 +200,8 @@ const others = [
   '--output',
   '--overwrite',
   '--with-items',
+  '--raw-cells',
+  '--sheet',
   '--follow',
   '--unordered',
   '--quiet',
@@ -369,7 +374,9 @@ describe('results with their items', () => {
     );
     expect(failed).toMatchObject({ code: 1, out: expect.not.stringContaining('$failed') });
     await das('results', findJob(failed), '--partial', '--output', 't.tsv');
-    expect(await read('t.tsv')).toBe('a\tb\tc\nx\t1\t4\ny\t1\t4\n');
+    expect(await read('t.tsv')).toMatch(
+      /^a\tb\tc\t\$error\nx\t0\t\tZeroDivisionError.*\nx\t1\t4\t\ny\t0\t\t.*\ny\t1\t4\t\n$/,
+    );
     await das('retry', findJob(failed), '--tolerate', '2', '--output', 't.csv');
     expect(await read('t.csv')).toMatch(/^a,b,c,\$error\nx,0,,.*ZeroDivisionError.*\nx,1,4,\ny,0,,.*\ny,1,4,\n$/);
   });

@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import type { IncomingMessage } from 'node:http';
+import type { ClientRequest, IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
 import type { ClusterClient } from '@das/api-client';
 import { type JobView, api, jobViewSchema, toHttpRequest } from '@das/contracts';
@@ -24,8 +24,10 @@ export async function sendSubmission(
   id: string,
   submission: Submission,
 ): Promise<JobView> {
-  const response = await send(client, parts, id, submission);
+  const { request, response } = await send(client, parts, id, submission);
   const body = await text(response);
+  // After an early refusal, the open request would keep this process running until the node closes the connection.
+  if (!request.writableEnded) request.destroy();
   const status = response.statusCode ?? 0;
   if (status >= 300) throw client.createError(status, body);
   return jobViewSchema.parse(JSON.parse(body));
@@ -36,7 +38,7 @@ async function send(
   parts: SubmissionParts,
   id: string,
   submission: Submission,
-): Promise<IncomingMessage> {
+): Promise<{ request: ClientRequest; response: IncomingMessage }> {
   const http = parts.retryOf === undefined ? api.submitJob.http : api.retryJob.http;
   const headers = { ...parts.headers, 'idempotency-key': id, 'content-type': `multipart/form-data; boundary=${id}` };
   const options = { headers, signal: submission.signal };
@@ -64,5 +66,5 @@ async function send(
       throw thrown;
     }
   }
-  return await responded;
+  return { request, response: await responded };
 }

@@ -10,10 +10,11 @@ import type { Downloads } from '../plan/output.js';
 
 /* `das results` completes the downloads that `das run` has left, after `--detach` or a hangup. */
 
-const listFlags = ({ output, outputDir, withItems, overwrite }: Downloads): string[] => [
+const listFlags = ({ output, outputDir, withItems, rawCells, overwrite }: Downloads): string[] => [
   ...(output === undefined ? [] : ['--output', output]),
   ...(outputDir === undefined ? [] : ['--output-dir', outputDir]),
   ...(withItems === true ? ['--with-items'] : []),
+  ...(rawCells === true ? ['--raw-cells'] : []),
   ...(overwrite === true ? ['--overwrite'] : []),
 ];
 
@@ -30,7 +31,7 @@ export async function findPendingDownloads(context: Context, client: ClusterClie
   const { origin } = await readSubmission(client, job);
   if (!isOwn(origin) || (origin.output ?? origin.outputDir) === undefined) return {};
   const pending: { output?: string; outputDir?: string } = {};
-  const withItems = origin.withItems === true;
+  const form = { withItems: origin.withItems === true, ...(origin.rawCells && { rawCells: true }) };
   // A file would be replaced, so any change since the submission protects it. The files in a folder are never replaced.
   for (const [key, since] of [
     ['output', job.createdAt],
@@ -42,11 +43,9 @@ export async function findPendingDownloads(context: Context, client: ClusterClie
     const risk = await findPathRisk(path, context.io.cwd);
     if (risk === undefined) pending[key] = path;
     else
-      context.note(
-        `${path} is ${risk}; to write there, run: ${formatResumeCommand(job.id, { [key]: path, withItems })}`,
-      );
+      context.note(`${path} is ${risk}; to write there, run: ${formatResumeCommand(job.id, { [key]: path, ...form })}`);
   }
-  return { ...pending, withItems };
+  return { ...pending, ...form };
 }
 
 /** Returns whether a path is unchanged since `time`. Devices and pipes belonged to the earlier command. */

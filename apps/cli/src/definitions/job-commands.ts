@@ -4,7 +4,7 @@ import { yesOption } from '../commands/confirm-loss.js';
 import type { Bind } from '../context.js';
 import { changesHelp } from '../core/changes.js';
 import { suggest } from './command-tree.js';
-import { outputHelp, quietHelp, unorderedHelp, withItemsHelp } from './job-options.js';
+import { outputHelp, quietHelp, rawCellsHelp, unorderedHelp, withItemsHelp } from './job-options.js';
 import { addSetAsideCommands } from './set-aside-commands.js';
 
 const states = jobStateSchema.options;
@@ -38,6 +38,7 @@ export function addJobCommands(program: Command, bound: Bind): void {
     .option('--unordered', unorderedHelp)
     .option('-o, --output <file>', outputHelp)
     .option('--with-items', withItemsHelp)
+    .option('--raw-cells', rawCellsHelp)
     .option('--output-dir <dir>', folderHelp)
     .option('--overwrite', overwriteHelp)
     .option('--quiet', quietHelp)

@@ -63,15 +63,20 @@ export const inputFlags: Flags = {
       parseHeader,
       ['on', 'off'],
     ],
+    '--skip-rows <n>': 'number of lines or rows above a table, such as a title',
+    '--sheet <name>': 'sheet of an .xlsx file (default: the only one with data)',
+    '--encoding <name>': 'encoding of the input, such as windows-1252 or shift_jis (default: UTF-8)',
   },
 };
 
 /** Descriptions of flags that `das results` also has. */
 export const outputHelp =
-  'file for the complete result; .csv, .tsv and .parquet get a table, .gz compresses (default: -, standard output)';
+  'file for the complete result; .csv, .tsv, .xlsx and .parquet get a table, .gz compresses (default: -, standard output)';
 export const unorderedHelp =
   'like --follow, but print {"item":…,"value":…} or {"item":…,"error":…} as soon as an item is done';
 export const quietHelp = 'hide the standard error of the job, and the report of a success';
+export const rawCellsHelp =
+  "for programs: in .csv and .tsv, put no ' before a text that a spreadsheet would run as a formula";
 export const withItemsHelp = 'write each result with the fields of its item';
 
 /** Flags for the code, the parameters and the result of a job. */
@@ -95,6 +100,7 @@ export const scriptFlags: Flags = {
   },
   results: {
     '--with-items': withItemsHelp,
+    '--raw-cells': rawCellsHelp,
     '-f, --follow':
       'print provisional results in order as soon as they exist, and run the lines of a pipe as they arrive',
     '--unordered': unorderedHelp,

@@ -4,8 +4,8 @@ import { relative } from 'node:path';
 import type { Readable } from 'node:stream';
 import { buffer, text } from 'node:stream/consumers';
 import { decodeFileName, isOutside } from '@das/bundles';
-import type { OpenInput } from '@das/contracts';
-import { type FormatOptions, InputError, peek, readParquet, standardInputName } from '@das/input';
+import { type OpenInput, columnTypesMax } from '@das/contracts';
+import { type FormatOptions, InputError, peek, readColumnTypes, readParquet, standardInputName } from '@das/input';
 import type { InputPart } from '../client/multipart.js';
 import { UsageError } from '../core/parse.js';
 import type { ProcessIo } from '../process-io.js';
@@ -16,7 +16,10 @@ import type { SkippedFile } from './match-pattern.js';
 /** The input of a job. */
 export interface Upload {
   /** The field `input` of the submission. */
-  readonly input: FormatOptions | { readonly format: 'files' } | { readonly open: OpenInput };
+  readonly input:
+    | (FormatOptions & { readonly columnTypes?: readonly string[][] })
+    | { readonly format: 'files' }
+    | { readonly open: OpenInput };
   /** The files, in order. An open job has none, because it gets its items after the submission. */
   readonly parts: readonly InputPart[];
   /** Closes standard input, which would otherwise keep this process running. Undefined if the input can be read again. */
@@ -53,11 +56,14 @@ export async function openInput(
   await checkSentList(list, io);
   const parts = list.files.map(({ path }) => toPart(path, io.cwd));
   if (parts.length === 0) throw new UsageError(`there is no file in ${given.join(', ')}`, { field: '--input' });
-  if (parts.some(({ name }) => isParquet(name)) && (format?.format ?? 'auto') !== 'auto')
-    throw new UsageError('--format does not apply to Parquet files', { field: '--format', hint: 'omit it' });
+  if (parts.some(({ name }) => isParquet(name)) && (format?.encoding ?? format?.format ?? 'auto') !== 'auto') {
+    const field = format?.encoding === undefined ? '--format' : '--encoding';
+    throw new UsageError(`${field} does not apply to Parquet files`, { field, hint: 'omit it' });
+  }
+  const columnTypes = parts.every(({ name }) => isParquet(name)) ? await findCommonTypes(list.files) : [];
   const isReadOnce = list.files.some(({ path }) => statSync(path, { throwIfNoEntry: false })?.isFile() === false);
   return {
-    input: format ?? { format: 'auto' },
+    input: { ...(format ?? { format: 'auto' }), ...(columnTypes.length > 0 && { columnTypes }) },
     parts,
     skipped: list.skipped,
     ...(isReadOnce && { close: closeNothing }),
@@ -121,16 +127,31 @@ type InputBytes = AsyncIterable<Uint8Array>;
 
 const isParquet = (name: string): boolean => /\.parquet$/i.test(name);
 
-async function openParquet(path: FileItem['path'], name: string): Promise<InputBytes> {
+/** Returns the columns that have the same type in all Parquet files. */
+async function findCommonTypes(files: FileList['files']): Promise<string[][]> {
+  let common: [string, string][] | undefined;
+  for (const { path } of files) {
+    // The upload reports a file that cannot be read.
+    const own = new Map(
+      await openParquet(path)
+        .then(readColumnTypes)
+        .catch(() => []),
+    );
+    common = (common ?? [...own]).filter(([column, type]) => own.get(column) === type);
+  }
+  return (common ?? []).filter(([column]) => column.length <= 200).slice(0, columnTypesMax);
+}
+
+async function openParquet(path: FileItem['path']): Promise<Parameters<typeof readColumnTypes>[0]> {
   const { size } = await stat(path);
   const slice = async (start: number, end = size) =>
     new Uint8Array(end > start ? await buffer(createReadStream(path, { start, end: end - 1 })) : []).buffer;
-  return readParquet(name, { byteLength: size, slice });
+  return { byteLength: size, slice };
 }
 
 async function* readBytes(path: FileItem['path'], name: string): AsyncGenerator<Uint8Array, void> {
   try {
-    yield* isParquet(name) ? await openParquet(path, name) : (createReadStream(path) as InputBytes);
+    yield* isParquet(name) ? readParquet(name, await openParquet(path)) : (createReadStream(path) as InputBytes);
   } catch (error) {
     if (error instanceof InputError) throw new UsageError(error.message, { field: '--input', ...error.details });
     const { code } = error as NodeJS.ErrnoException;

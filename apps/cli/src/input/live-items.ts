@@ -6,6 +6,7 @@ import {
   type ReadOptions,
   InputError,
   InputSummary,
+  encodingHint,
   readItems,
   standardInputName,
 } from '@das/input';
@@ -64,7 +65,7 @@ function toItem(line: Buffer, isText: boolean, place: string): string | undefine
   if (!isUtf8(line))
     throw createError(
       'is not UTF-8',
-      "to skip such lines, add to the pipe: LC_ALL=C.UTF-8 grep --line-buffered -ax '.*'",
+      `${encodingHint}; to skip such lines, add to the pipe: LC_ALL=C.UTF-8 grep --line-buffered -ax '.*'`,
     );
   if (isText) return item;
   if (text.trim() === '') return undefined;

@@ -60,7 +60,7 @@ export function createOrigin(
   kept: readonly Source[] = [],
 ): Origin {
   const { script, include = [] } = plan.program;
-  const { output, outputDir, withItems, gnu } = plan.output;
+  const { output, outputDir, withItems, rawCells, gnu } = plan.output;
   const { input = [], files = [] } = plan.items ?? {};
   const readAt = clock.now();
   const list = (role: Source['role'], paths: readonly string[], folder = cwd): Source[] =>
@@ -76,6 +76,7 @@ export function createOrigin(
     output: output === undefined || output === '-' ? undefined : resolve(cwd, output),
     outputDir: outputDir === undefined ? undefined : resolve(cwd, outputDir),
     withItems,
+    rawCells,
     gnuOptions: describeGnuOptions(gnu, cwd),
     parent: findParent(env),
     folder: cwd,
@@ -135,7 +136,8 @@ export async function inheritOutputs(
     recalled[key] = path;
     note(`the old job has ${flag} ${path}, and so does the retry`);
   }
-  return isOwn(origin) && origin.withItems === true ? { ...recalled, withItems: true } : recalled;
+  if (!isOwn(origin)) return recalled;
+  return { ...recalled, ...(origin.withItems && { withItems: true }), ...(origin.rawCells && { rawCells: true }) };
 }
 
 /**

@@ -9,6 +9,7 @@ import { OutputError } from '../process-io.js';
 import { type Destination, openDestination } from './destination/destination.js';
 import { type Printing, CommandResults, printsBytes } from './items/command-results.js';
 import { formatOutcome } from './job.js';
+import { readTable } from './read-table.js';
 import { FollowedResult, NullResults } from './result-stream.js';
 
 type Write = (bytes: Uint8Array) => Promise<void>;
@@ -106,8 +107,10 @@ export class JobResults {
     const { client, plan } = this;
     const job = this.job.id;
     const table = mode.follow ? undefined : parseOutputName(plan.output).table;
-    const format = table ?? (plan.withItems === true ? 'ndjson' : undefined);
-    if (format !== undefined) return readWholeLines(client, api.getRows, { job, format, ...mode }, { signal });
+    if (table !== undefined)
+      return readTable(this.context, client, { job, format: table, rawCells: plan.rawCells, ...mode }, signal);
+    if (plan.withItems === true)
+      return readWholeLines(client, api.getRows, { job, format: 'ndjson', ...mode }, { signal });
     if (mode.follow) return readWholeLines(client, api.followResults, { job }, { signal });
     return readWholeLines(client, api.getResults, { job, ...mode }, { signal });
   }

@@ -31,6 +31,9 @@ export interface ItemFlags extends ItemSources {
   readonly format?: string;
   readonly colsep?: string;
   readonly header?: boolean;
+  readonly skipRows?: string;
+  readonly sheet?: string;
+  readonly encoding?: string;
   readonly sample?: string;
   readonly itemFormat?: string;
 }
@@ -99,13 +102,16 @@ function checkOneSource({ input, files, range, grid, lists }: ItemFlags): void {
 
 /** Checks that the options of the format have an input to which they apply. */
 function checkFormatFlags(
-  { input, files, range, grid, lists, format, colsep, header, itemOptions }: ItemFlags,
+  { input, files, range, grid, lists, format, colsep, header, skipRows, sheet, encoding, itemOptions }: ItemFlags,
   isPiped: boolean,
 ): void {
   // As in GNU parallel, the lists of a command can have columns.
   const hasColumns = lists !== undefined || itemOptions !== undefined;
   const flag = findGiven({
     '--format': format,
+    '--skip-rows': skipRows,
+    '--sheet': sheet,
+    '--encoding': encoding,
     '--colsep': hasColumns ? undefined : colsep,
     '--header': itemOptions?.headerLines === undefined ? header : undefined,
   });
@@ -113,15 +119,25 @@ function checkFormatFlags(
   throw new UsageError(`${flag} requires --input`, { field: flag, expected: '--input FILE…, or - for standard input' });
 }
 
-function readsOwnFormat({ format, header, itemOptions, itemUse, itemFormat, lists }: ItemFlags): boolean {
-  const isOurs = format !== undefined || (header !== undefined && itemOptions?.headerLines === undefined);
+function readsOwnFormat(flags: ItemFlags): boolean {
+  const { format, header, skipRows, sheet, encoding, itemOptions, itemUse, itemFormat, lists } = flags;
+  const isOurs =
+    (format ?? skipRows ?? sheet ?? encoding) !== undefined ||
+    (header !== undefined && itemOptions?.headerLines === undefined);
   return lists === undefined && (isOurs || itemFormat === 'json' || (itemUse?.stdinFlag !== undefined && !itemOptions));
 }
 
-function parseFormat({ format, colsep: delimiter, header }: ItemFlags): FormatOptions | undefined {
-  return (format ?? delimiter ?? header) === undefined
-    ? undefined
-    : { format: parseFormatName(format), delimiter, header };
+function parseFormat({
+  format,
+  colsep: delimiter,
+  header,
+  skipRows,
+  sheet,
+  encoding,
+}: ItemFlags): FormatOptions | undefined {
+  if ((format ?? delimiter ?? header ?? skipRows ?? sheet ?? encoding) === undefined) return undefined;
+  const skipped = skipRows === undefined ? undefined : parseInteger(skipRows, '--skip-rows', 0);
+  return { format: parseFormatName(format), delimiter, header, skipRows: skipped, sheet, encoding };
 }
 
 function parseFormatName(text = 'auto'): InputFormat | 'auto' {

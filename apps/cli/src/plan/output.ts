@@ -7,6 +7,7 @@ export interface Downloads {
   readonly output?: string | undefined;
   readonly outputDir?: string | undefined;
   readonly withItems?: boolean | undefined;
+  readonly rawCells?: boolean | undefined;
   readonly overwrite?: boolean | undefined;
 }
 
@@ -43,6 +44,7 @@ export function planOutput(flags: OutputFlags): Complete<OutputPlan> {
     output,
     outputDir,
     withItems,
+    rawCells: flags.rawCells,
     overwrite,
     follow,
     unordered,

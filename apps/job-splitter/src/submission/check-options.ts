@@ -11,6 +11,7 @@ import {
   hasTrait,
   createFieldFault,
 } from '@das/contracts';
+import { findTableOption } from '@das/input';
 
 type JobKind = Pick<JobSpec, 'functions' | 'input'> & Partial<Pick<JobSpec, 'language'>>;
 
@@ -80,10 +81,10 @@ function checkItemsPerSlot({ itemsPerSlot = 1, itemsPerPart }: Submission): void
 export function checkInputFormat({ input }: Pick<Submission, 'input'>): void {
   if (input === undefined || !('format' in input)) return;
   if (input.format === 'auto' || input.format === 'csv') return;
-  const option = (['delimiter', 'header'] as const).find((name) => input[name] !== undefined);
+  const option = findTableOption(input);
   if (option === undefined) return;
-  throw new Fault('REQUEST_INVALID', `the ${option} applies only to tables, but the format is ${input.format}`, {
+  throw new Fault('REQUEST_INVALID', `the option ${option} applies only to tables, but the format is ${input.format}`, {
     field: `input.${option}`,
-    hint: `remove the option for the ${option}, or use --format csv`,
+    hint: 'remove the option, or use --format csv',
   });
 }

@@ -1,5 +1,6 @@
 import { Inject, Injectable } from '@nestjs/common';
-import { type JobRecord, limits, readItems } from '@das/contracts';
+import { type InputKind, type JobRecord, limits, readItems } from '@das/contracts';
+import { peekTableForm } from '@das/input';
 import type { Clock } from '@das/kernel';
 import { CLOCK } from '@das/platform';
 import { StoreClient } from '@das/store-client';
@@ -16,6 +17,8 @@ interface OpenedInput {
   readonly blocks: InputBlocks | undefined;
   /** The fields of the first items, if a command can use them. Undefined if there are no items. */
   readonly fields: string[] | undefined;
+  /** The input of the plan, with the form of an uploaded table. */
+  readonly kind: InputKind;
 }
 
 /** Opens the input of a submission. It reads no more than the first items, so an upload of any size needs little memory. */
@@ -28,7 +31,21 @@ export class InputReaderService {
   ) {}
 
   /** @throws Fault with a 4xx status if the first items are invalid. */
-  async open({ submission, plan, fieldUses, earlier }: JobDraft, options: SubmitOptions): Promise<OpenedInput> {
+  async open(draft: JobDraft, options: SubmitOptions): Promise<OpenedInput> {
+    const { input: given } = draft.submission;
+    const { input: kind } = draft.plan;
+    const isText = given !== undefined && 'format' in given && given.format !== 'files';
+    if (!isText || kind.kind !== 'blocks' || options.upload === undefined)
+      return { ...(await this.openItems(draft, options)), kind };
+    const { files, form } = await peekTableForm(options.upload, { ...given, format: 'csv' });
+    const table = given.columnTypes === undefined ? form : { columnTypes: given.columnTypes };
+    return { ...(await this.openItems(draft, { ...options, upload: files })), kind: table ? { ...kind, table } : kind };
+  }
+
+  private async openItems(
+    { submission, plan, fieldUses, earlier }: JobDraft,
+    options: SubmitOptions,
+  ): Promise<Omit<OpenedInput, 'kind'>> {
     const { input } = plan;
     const hasNewItems = input.kind === 'blocks' && input.open === undefined && earlier === undefined;
     const blocks = hasNewItems

@@ -54,7 +54,8 @@ export class SubmitterService {
     const draft = await this.specBuilder.createDraft(validated, options);
     await this.validator.checkCode(draft.submission, draft.inspected.code);
     const input = await this.inputReader.open(draft, options);
-    const job = await this.specBuilder.completeDraft(draft, input.fields, options);
+    const plan = { ...draft.plan, input: input.kind };
+    const job = await this.specBuilder.completeDraft({ ...draft, plan }, input.fields, options);
     const record = await this.inputStorer.store(job, input.blocks, draft.submission, options);
     const isNew = record.spec.job === options.job;
     if (isNew) this.recordSubmission(record.spec, validated.submission.network === true, options.caller);

@@ -118,7 +118,7 @@ export async function openWatched<R extends Route>(
   operation: Operation<R>,
   request: RequestAt<R>,
   { headers, signal }: RequestOptions,
-): Promise<{ node: string; lost: AbortSignal; body: AsyncGenerator<Uint8Array, void> }> {
+): Promise<{ node: string; lost: AbortSignal; headers: Pick<Headers, 'get'>; body: AsyncGenerator<Uint8Array, void> }> {
   const lost = new AbortController();
   const response = await client.open(operation, request, { headers, signal: withSignal(lost, signal) });
   const node = client.urls.find((url) => response.url.startsWith(joinUrl(url, '/'))) ?? client.current;
@@ -126,7 +126,12 @@ export async function openWatched<R extends Route>(
     client.switchNode('does not respond', node);
     lost.abort();
   };
-  return { node, lost: lost.signal, body: withWatch(readBody(response), () => watchNode(client, node, leave)) };
+  return {
+    node,
+    lost: lost.signal,
+    headers: response.headers,
+    body: withWatch(readBody(response), () => watchNode(client, node, leave)),
+  };
 }
 
 /**
@@ -137,11 +142,12 @@ export async function* readWithFailover<R extends Route>(
   client: ClusterClient,
   operation: Operation<R>,
   request: RequestAt<R>,
-  options: RequestOptions = {},
+  options: RequestOptions & { readonly onHeaders?: (headers: Pick<Headers, 'get'>) => void } = {},
 ): AsyncGenerator<Uint8Array, void> {
   let returned = 0;
   for (let stalls = 0; stalls < stallsMax;) {
-    const { body, node, lost } = await openWatched(client, operation, request, options);
+    const { body, node, lost, headers } = await openWatched(client, operation, request, options);
+    options.onHeaders?.(headers);
     try {
       for (let position = 0; ;) {
         const next = await body.next().catch(() => 'broken' as const);

@@ -12,6 +12,7 @@ import {
   mixedResultsSchema,
   resubmissionSchema,
   notesSchema,
+  columnTypesSchema,
   openInputSchema,
 } from './job.js';
 import { changeableOptionsSchema, jobOptionsSchema, venvSchema } from './job-options.js';
@@ -104,9 +105,25 @@ export const submissionSchema = z
               .describe(
                 'for csv and auto: whether the first row of a table contains the names; without names, each item is an array (default: true, unless the row looks like data)',
               ),
+            skipRows: z
+              .int()
+              .min(0)
+              .optional()
+              .describe('for csv and auto: number of lines or rows above a table, such as a title'),
+            sheet: z
+              .string()
+              .max(200)
+              .optional()
+              .describe('for csv and auto: the sheet of an .xlsx file (default: the only one with data)'),
+            encoding: z
+              .string()
+              .max(40)
+              .optional()
+              .describe('encoding of text without a byte order mark, such as `windows-1252` (default: UTF-8)'),
+            columnTypes: columnTypesSchema.optional(),
           })
           .describe(
-            'the items are in the `input` parts of a multipart request, one for each file. auto: detects the format; ndjson: a JSON value on each line; json: one array; csv: rows with the names of the first row; lines: text; files: a tar archive of the files, or a JSON value for each file, as in `files`',
+            'the items are in the `input` parts of a multipart request, one for each file. auto: detects the format; ndjson: a JSON value on each line; json: one array; csv: rows of text or of an .xlsx file, with the names of the first row; lines: text; files: a tar archive of the files, or a JSON value for each file, as in `files`',
           ),
       ])
       .optional()
@@ -292,3 +309,6 @@ export const jobsUploading = defineNodeOperation(
   z.object({ job: jobIdSchema }),
   z.object({ uploading: z.boolean() }),
 );
+
+/** The header of a CSV or TSV download that counts the cells with an added apostrophe. */
+export const guardedCellsHeader = 'das-guarded-cells';

@@ -82,6 +82,24 @@ export const openInputSchema = z.strictObject({
 });
 export type OpenInput = z.infer<typeof openInputSchema>;
 
+/** The columns of a Parquet file with their types. The list is limited, because every assignment contains the specification of its job. */
+export const columnTypesMax = 2_000;
+export const columnTypesSchema = z
+  .array(z.array(z.string().max(200)).length(2))
+  .max(columnTypesMax)
+  .describe(
+    'pairs of a field of the items and its type in a Parquet file of results, such as `date` or `decimal(10,2)`',
+  );
+
+const tableFormSchema = z
+  .object({
+    hasSemicolons: z.boolean().optional(),
+    hasByteOrderMark: z.boolean().optional(),
+    hasCrlf: z.boolean().optional(),
+    columnTypes: columnTypesSchema.optional(),
+  })
+  .describe('how the input was saved; a table of the results gets the same form');
+
 /** Source of a job's items. */
 export const inputKindSchema = z.union([
   z
@@ -92,6 +110,7 @@ export const inputKindSchema = z.union([
         .optional()
         .describe('each item is a file: {"name","bytes"} with "object", "pack", "text" or "base64"'),
       open: openInputSchema.optional().describe('a client adds the items while the job runs'),
+      table: tableFormSchema.optional(),
     })
     .describe('uploaded NDJSON, or the items that split() returned'),
   z

@@ -11,6 +11,7 @@ export const originSchema = z
     output: localPathSchema.optional().describe('absolute path of --output'),
     outputDir: localPathSchema.optional().describe('absolute path of --output-dir'),
     withItems: z.boolean().optional().describe('whether --with-items was given'),
+    rawCells: z.boolean().optional().describe('whether --raw-cells was given'),
     gnuOptions: gnuOptionsSchema
       .optional()
       .describe('the options of GNU parallel that shape the output, with absolute paths'),

@@ -7,6 +7,10 @@ export interface RecordOptions extends Dialect {
   /** Name of the file, for errors. */
   readonly name: string;
   readonly rowBytesMax: number;
+  /** Number of lines of the file before the bytes. */
+  readonly skippedLines: number;
+  /** Called with the number of empty lines between two values of a table with one column. */
+  readonly onEmptyLines: (count: number) => void;
 }
 
 /** The fields of a row. As in Postgres, an empty field is null unless it has quotes. */
@@ -19,15 +23,15 @@ interface RawRecord {
 }
 
 const tooLong = 'is too long for an item, or has a quoted field without an end';
+const otherLength = 'does not have as many fields as the first row';
 const reasons: Readonly<Record<string, string>> = {
-  CSV_RECORD_INCONSISTENT_FIELDS_LENGTH: 'does not have as many fields as the first row',
   CSV_QUOTE_NOT_CLOSED: 'has a quoted field without an end',
   CSV_MAX_RECORD_SIZE: tooLong,
 };
 
 /**
- * Yields the rows of a table, as many as each chunk completes. Each character of a field stands for one byte (Latin-1). With UTF-8, the
- * parser would replace invalid bytes without an error.
+ * Yields the rows of a table, as many as each chunk completes. Omits rows that have only delimiters and spaces. Each character of a field
+ * stands for one byte (Latin-1). With UTF-8, the parser would replace invalid bytes without an error.
  * @throws InputError with the line on which a damaged row begins; any error of the stream.
  */
 export async function* readRecords(
@@ -39,11 +43,24 @@ export async function* readRecords(
   let last = { lines: options.hasDeclaration ? 1 : 0, emptyLines: 0, openBytes: 0 };
   /** The parser counts a Windows line end inside a quoted field as two lines. */
   let surplusLines = 0;
-  const createError = (reason: string, code?: string): InputError =>
-    createRowError(options, last.lines - surplusLines + 1 + parser.info.empty_lines - last.emptyLines, reason, code);
+  /** The number of fields in the first row. */
+  let width = 0;
+  /** The number of empty lines since the last row. */
+  let gap = 0;
+  const createError = (reason: string): InputError =>
+    createRowError(options, last.lines - surplusLines + 1 + parser.info.empty_lines - last.emptyLines, reason);
+  const addRow = (fields: Row): void => {
+    if (width === 1 && gap > 0) options.onEmptyLines(gap);
+    width ||= fields.length;
+    if (fields.length !== width) throw createError(otherLength);
+    rows.push(fields);
+    gap = 0;
+  };
   const takeRow = (row: RawRecord): null => {
     if (options.hasQuotes && hasBrokenQuote(row)) throw createError('has text after the end of a quoted field');
-    rows.push(markNulls(row, options.hasQuotes));
+    gap += parser.info.empty_lines - last.emptyLines;
+    if (isBlank(row, options.hasQuotes)) gap += 1;
+    else addRow(toFields(row, options));
     if (parser.info.lines > last.lines + 1) surplusLines += row.record.join().split('\r\n').length - 1;
     last = { lines: parser.info.lines, emptyLines: parser.info.empty_lines, openBytes: 0 };
     return null;
@@ -65,14 +82,16 @@ export async function* readRecords(
     yield rows;
   } catch (error) {
     const { code, message } = error as CsvError;
-    throw String(code).startsWith('CSV_') ? createError(reasons[code] ?? `is not CSV: ${message}`, code) : error;
+    throw String(code).startsWith('CSV_') ? createError(reasons[code] ?? `is not CSV: ${message}`) : error;
   } finally {
     parser.destroy();
   }
 }
 
-const toParserOptions = ({ delimiter, hasQuotes, hasDeclaration, rowBytesMax }: RecordOptions): Options => ({
-  delimiter: Buffer.from(delimiter),
+const toParserOptions = ({ delimiter, hasQuotes, hasDeclaration, isPadded, rowBytesMax }: RecordOptions): Options => ({
+  // The option `trim` of the parser would remove bytes that belong to characters of UTF-8.
+  delimiter: [...(isPadded ? [`${delimiter} `] : []), delimiter].map((text) => Buffer.from(text)),
+  relax_column_count: true,
   quote: hasQuotes ? '"' : false,
   // A quote inside a field is an ordinary character, as in `27" screen`.
   relax_quotes: true,
@@ -86,16 +105,30 @@ const toParserOptions = ({ delimiter, hasQuotes, hasDeclaration, rowBytesMax }: 
   encoding: 'latin1',
 });
 
+const isBlank = ({ record, raw }: RawRecord, hasQuotes: boolean): boolean =>
+  record.every((field) => /^[ \t]*$/.test(field)) && !(hasQuotes && raw.includes('"'));
+
 /** The option `cast` of the parser also shows which fields have quotes, but it creates an object for each field. */
-function markNulls({ record, raw }: RawRecord, hasQuotes: boolean): Row {
-  if (!record.includes('')) return record;
+function toFields({ record, raw }: RawRecord, { hasQuotes, isPadded }: Dialect): Row {
+  if (!isPadded && !record.includes('')) return record;
   // `raw` begins with the skipped empty lines, and has one byte of each delimiter.
   let at = raw.search(/[^\r\n]/);
   return record.map((field) => {
     const isQuoted = hasQuotes && raw[at] === '"';
     at += (isQuoted ? field.replaceAll('"', '""').length + 2 : field.length) + 1;
-    return field === '' && !isQuoted ? null : field;
+    if (isQuoted) return field;
+    if (!isPadded) return field || null;
+    const text = trimSpaces(field);
+    // The parser does not see a quote after several spaces.
+    return hasQuotes && /^".*"$/.test(text) ? text.slice(1, -1).replaceAll('""', '"') : text || null;
   });
+}
+
+/** Unlike `trim`, this function keeps the bytes of other characters. */
+export function trimSpaces(field: string): string {
+  let end = field.length;
+  while (field[end - 1] === ' ') end -= 1;
+  return field.slice(0, end).replace(/^ +/, '');
 }
 
 /**
@@ -111,13 +144,13 @@ function hasBrokenQuote({ record, raw }: RawRecord): boolean {
   return false;
 }
 
-function createRowError({ name, hasQuotes }: RecordOptions, line: number, reason: string, code?: string): InputError {
-  const hasOtherLength = code === 'CSV_RECORD_INCONSISTENT_FIELDS_LENGTH';
+function createRowError({ name, hasQuotes, skippedLines }: RecordOptions, at: number, reason: string): InputError {
+  const line = skippedLines + at;
+  const hasOtherLength = reason === otherLength;
   const dialect = hasQuotes ? 'name the --colsep' : 'use --format csv --colsep tab if fields are quoted';
-  const title = line === 2 && hasOtherLength ? 'if line 1 is a title, remove it; otherwise ' : '';
   return new InputError(`${name}, line ${line} ${reason}`, {
     line,
     expected: hasOtherLength ? 'rows with the same number of fields as the first row' : 'a row of CSV',
-    hint: `${title}correct the row, ${dialect}, or use --format lines to get each line as text`,
+    hint: `correct the row, ${dialect}, or use --format lines to get each line as text`,
   });
 }

@@ -9,7 +9,8 @@ const createRows = (...chars: string[]) => {
   const field = fc.string({ unit: fc.constantFrom('a', 'é', '1', ' ', '"', ',', ';', ...chars), maxLength: 5 });
   return fc.array(fc.tuple(field, field), { maxLength: 6 });
 };
-const toObjects = (rows: readonly string[][]) => rows.map(([a, b]) => ({ a: a || null, b: b || null }));
+const toObjects = (rows: readonly string[][]) =>
+  rows.filter((row) => /[^ \t]/.test(row.join(''))).map(([a, b]) => ({ a: a || null, b: b || null }));
 const chunkSizes = fc.integer({ min: 1, max: 40 });
 
 describe('the rows of a table', () => {
@@ -32,7 +33,7 @@ describe('the rows of a table', () => {
           const quote = (field: string) =>
             /^"|[\r\n]/.test(field) || field.includes(delimiter) ? `"${field.replaceAll('"', '""')}"` : field;
           const text = [['a', 'b'], ...rows].map((row) => row.map(quote).join(delimiter)).join('\n');
-          expect(await read(text, { format: 'csv', chunkBytes })).toEqual(toObjects(rows));
+          expect(await read(text, { format: 'csv', header: true, chunkBytes })).toEqual(toObjects(rows));
         },
       ),
     ));
@@ -41,7 +42,7 @@ describe('the rows of a table', () => {
     fc.assert(
       fc.property(createRows(), fc.constantFrom('x.tsv', 'x.csv'), chunkSizes, async (rows, name, chunkBytes) => {
         const text = [['a', 'b'], ...rows].map((row) => row.join('\t')).join('\n');
-        expect(await read(text, { format: 'csv', chunkBytes }, name)).toEqual(toObjects(rows));
+        expect(await read(text, { delimiter: 'tab', header: true, chunkBytes }, name)).toEqual(toObjects(rows));
       }),
     ));
 
@@ -111,7 +112,7 @@ describe('the rows of a table', () => {
   it.each([
     ['a,b\n1,2\n3\n', 'x.csv, line 3 does not have as many fields as the first row', '--format lines'],
     ['a,b\r\n1,"x\r\ny\r\nz"\r\n\r\n2,3\r\n4\r\n', 'line 7 does not have as many fields', '--format lines'],
-    ['Export of May\na,b\n1,2\n', 'line 2 does not have as many fields', 'if line 1 is a title, remove it'],
+    ['Export of May\na,b\n1,2\n', 'row 1 is "Export of May"', '--skip-rows 1'],
     ['a,b\n\n1,"2\n3,4\n', 'line 3 has a quoted field without an end', '--format lines'],
     ['a,b\n1,"x\n2,y\n3,"z\n', 'line 2 has text after the end of a quoted field', '--format lines'],
     [`a,b\n1,"${'2\n'.repeat(5_000)}`, 'line 2 is too long for an item', '--format lines'],

@@ -1,5 +1,6 @@
 import { findDataField } from './core/csv-head.js';
-import type { Row } from './csv-records.js';
+import type { InputSummary } from './core/input-summary.js';
+import { type Row, trimSpaces } from './csv-records.js';
 import { InputError } from './input-error.js';
 
 export interface TableOptions {
@@ -7,8 +8,9 @@ export interface TableOptions {
   readonly name: string;
   /** Whether the first row contains the names of the columns. If undefined, a first row that looks like data is rejected. */
   readonly header: boolean | undefined;
-  /** Called with the names of the columns, from the first row. */
-  readonly onColumns: (columns: readonly string[]) => void;
+  /** True if the names have quotes. Otherwise, spaces around a name are removed. */
+  readonly hasExactNames: boolean;
+  readonly summary: InputSummary;
 }
 
 type FormatRow = (row: Row) => string;
@@ -23,9 +25,11 @@ export async function* formatRows(
   options: TableOptions,
 ): AsyncGenerator<Uint8Array, void> {
   let names: Row | undefined;
+  let last: Row | undefined;
   let format: FormatRow | undefined = options.header === false ? (row) => JSON.stringify(row) : undefined;
   for await (const rows of records) {
     let text = '';
+    last = rows.at(-1) ?? last;
     for (const row of rows) {
       if (format === undefined && names === undefined) names = row;
       else text += `${(format ??= readHeader(names ?? [], row, options))(row)}\n`;
@@ -36,7 +40,12 @@ export async function* formatRows(
     yield Buffer.from(text, 'latin1');
   }
   if (format === undefined && names !== undefined) readHeader(names, undefined, options);
+  const label = format && last?.find(Boolean);
+  if (label && totalLabel.test(label)) options.summary.addRemark(`the last row, "${label}", is an item too`);
 }
+
+/** Matches the first field of a row with the sums of a table. */
+const totalLabel = /^(?:(?:grand )?totals?|sum|summe|gesamt):?$/i;
 
 /**
  * The text of the converted rows is yielded when it has at least this length (characters). So a large file is never completely in memory.
@@ -47,8 +56,12 @@ const textCharsMin = 64 * 1024;
  * Checks the first row, and returns the function that formats the other rows. A column without a name is called `column N`. Its empty
  * fields are left out, because spreadsheets export unused columns.
  */
-function readHeader(top: Row, second: Row | undefined, { name, header, onColumns }: TableOptions): FormatRow {
-  const first = toTexts(top);
+function readHeader(
+  top: Row,
+  second: Row | undefined,
+  { name, header, hasExactNames, summary }: TableOptions,
+): FormatRow {
+  const first = hasExactNames ? toTexts(top) : toTexts(top).map(trimSpaces);
   const data = header === undefined ? findDataField(first, toTexts(second)) : undefined;
   if (data !== undefined)
     throw new InputError(`the first row of ${name} looks like data: ${decode(data).slice(0, 100)}`, {
@@ -57,10 +70,13 @@ function readHeader(top: Row, second: Row | undefined, { name, header, onColumns
     });
   const names = first.map((field, at) => field || `column ${at + 1}`);
   checkNames(name, names);
-  onColumns(first.filter((field) => field !== '').map(decode));
+  summary.addColumns(first.filter((field) => field !== '').map(decode));
   const keys = names.map((field) => `${JSON.stringify(field)}:`);
   return (row) => {
-    const members = row.map((field, at) => (field || first[at] ? `${keys[at]}${JSON.stringify(field)}` : ''));
+    // A row of a sheet can be longer than the first one.
+    const members = row.map((field, at) =>
+      field || first[at] ? `${keys[at] ?? `"column ${at + 1}":`}${JSON.stringify(field)}` : '',
+    );
     return `{${members.filter((member) => member !== '').join(',')}}`;
   };
 }
@@ -75,6 +91,6 @@ function checkNames(name: string, names: readonly string[]): void {
   if (twice === undefined) return;
   throw new InputError(`the first row of ${name} contains ${JSON.stringify(decode(twice))} twice`, {
     expected: 'a first row with a different name for each column',
-    hint: 'use --header off to get each row as a list, or --format lines to get each line as text',
+    hint: 'rename one of the columns, or use --header off to get each row as a list',
   });
 }

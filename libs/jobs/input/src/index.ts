@@ -2,7 +2,9 @@ export { type InputFormat, changesAsNumber, inputFormats } from './core/detect-f
 export { formatMembers, getJsonType, listMembers } from './core/json-text.js';
 export { InputSummary } from './core/input-summary.js';
 export { type Pair, formatRow } from './core/table.js';
-export type { FormatOptions } from './core/table-dialect.js';
+export { type FormatOptions, findTableOption } from './core/table-dialect.js';
+export { encodingHint } from './decode-text.js';
+export { peekTableForm } from './table-form.js';
 export { formatExactJson, hasExactNumber, parseExactJson, parseTypedValue, toPlainJson } from './exact-json.js';
 export { ExactText, withExactItems, withTypedParams } from './exact-json.js';
 export { toFileAttributes } from './file-attributes.js';
@@ -11,6 +13,6 @@ export { InputError } from './input-error.js';
 export { peek } from './peek.js';
 export { type InputFile, type ItemLines, type ReadOptions, readItems } from './read-items.js';
 export { standardInputName } from './open-input.js';
-export { readParquet } from './read-parquet.js';
+export { readColumnTypes, readParquet } from './read-parquet.js';
 export { TableError } from './table-format.js';
 export { writeTable } from './write-table.js';

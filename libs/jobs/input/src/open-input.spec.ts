@@ -44,10 +44,12 @@ describe('an opened input', () => {
   });
 
   it.each([
-    ['zstd', 'KLUv/QRYmQAAeyJhIjoiw6kifQp7ImEiOjJ9Ck9xSqE=', 'zstd -dc x'],
-    ['bzip2', 'QlpoOTFBWSZTWQ==', 'bzip2 -dc x'],
-    ['xz', '/Td6WFoAAATm1rRG', 'xz -dc x'],
-    ['zip', 'UEsDBAoAAAAAAA==', 'unzip -p x'],
+    ['zstd', 'KLUv/QRYmQAAeyJhIjoiw6kifQp7ImEiOjJ9Ck9xSqE=', 'zstd -dk x'],
+    ['bzip2', 'QlpoOTFBWSZTWQ==', 'bzip2 -dk x'],
+    ['xz', '/Td6WFoAAATm1rRG', 'xz -dk x'],
+    ['zip', 'UEsDBAoAAAAAAA==', 'unzip x'],
+    ['an .xls', '0M8R4KGxGuEAAA==', 'save it as .xlsx'],
+    ['NUL', Buffer.from('id\n', 'utf16le').toString('base64'), '--encoding utf-16le'],
     ['not text', Buffer.of(0xff, 0xd8, 0).toString('base64'), '--files x'],
   ])('is refused with a command that helps: %s', async (reason, base64, command) => {
     await expect(openInput('x', chunks(Buffer.from(base64, 'base64')))).rejects.toMatchObject({

@@ -1,15 +1,26 @@
 import { pipeline } from 'node:stream/promises';
 import { createGunzip } from 'node:zlib';
 import type { FileHead } from './core/detect-format.js';
-import { type TextEncoding, detectEncoding, detectCompression, signatureBytes, unpackers } from './core/compression.js';
+import {
+  type Compression,
+  detectCompression,
+  readByteOrderMark,
+  signatureBytes,
+  unpackers,
+} from './core/compression.js';
+import { quoteWord } from './core/shell-word.js';
+import type { FormatOptions } from './core/table-dialect.js';
+import { parseEncoding, skipLines, toUtf8 } from './decode-text.js';
 import { InputError } from './input-error.js';
 import { type Peeked, peek } from './peek.js';
 
 type Bytes = AsyncIterable<Uint8Array>;
 
-/** An input that is unpacked and converted to UTF-8, without a byte order mark. */
+/** An input that is unpacked and converted to UTF-8, without a byte order mark. A workbook keeps its bytes. */
 export interface OpenedInput extends FileHead {
   readonly bytes: Bytes;
+  /** False if the file has a byte order mark or another encoding. */
+  readonly isPlainUtf8: boolean;
   /** Closes the stream. Necessary if `bytes` is not read. */
   readonly close: () => void;
 }
@@ -17,34 +28,45 @@ export interface OpenedInput extends FileHead {
 /** Maximum number of bytes at the beginning of an input that are read to detect its format. */
 export const headBytesMax = 64 * 1024;
 
+interface OpenOptions extends Pick<FormatOptions, 'encoding' | 'skipRows'> {
+  /** True if the head can end after the first line. */
+  readonly isLive?: boolean | undefined;
+}
+
 /**
  * Opens an input. Unpacks gzip, and converts text to UTF-8. Rejects other compression formats, because some of them can need a lot of
- * memory. With `isLive`, the head can end after the first line. All files of one input must share one `allowance`.
- * @throws InputError if the input is not text; any error of the stream.
+ * memory. All files of one input must share one `allowance`.
+ * @throws InputError if the input is neither text nor a workbook; any error of the stream.
  */
 export async function openInput(
   name: string,
   source: Bytes,
-  isLive = false,
+  { isLive = false, ...options }: OpenOptions = {},
   allowance = createGrowthAllowance(),
 ): Promise<OpenedInput> {
-  const compressed = await peek(source, { bytesMax: signatureBytes, isLive });
-  try {
-    const peeked = await peek(unpack(name, compressed, allowance), { bytesMax: headBytesMax, isLive });
-    const close = (): void => [peeked, compressed].forEach((stream) => stream.close());
+  const opened: Peeked[] = [];
+  const close = (): void => opened.toReversed().forEach((stream) => stream.close());
+  const open = async (bytes: Bytes, bytesMax = headBytesMax): Promise<Peeked> => {
+    const peeked = await peek(bytes, { bytesMax, isLive });
+    opened.push(peeked);
     // Cut the head to a fixed length, so that the detected format does not depend on the sizes of the chunks.
-    const start = peeked.head.subarray(0, headBytesMax);
-    if (isParquet(start))
-      throw new InputError(`${name} is a Parquet file, which cannot be read from a stream`, {
-        hint: 'use das run --input FILE.parquet',
-      });
-    const encoding = detectEncoding(start);
-    if (encoding === undefined) throw createNotTextError(name);
-    const head = new TextDecoder(encoding).decode(start);
-    const isWhole = peeked.isWhole && start.length === peeked.head.length;
-    return { name, head, isWhole, bytes: toUtf8(peeked.bytes, encoding), close };
+    return { ...peeked, head: peeked.head.subarray(0, bytesMax) };
+  };
+  try {
+    const packed = await open(source, signatureBytes);
+    const isGzip = detectCompression(packed.head) === 'gzip';
+    const raw = await open(isGzip ? gunzip(name, packed.bytes, allowance) : packed.bytes);
+    if (isWorkbook(name, raw.head))
+      return { name, head: '', isWhole: false, isWorkbook: true, isPlainUtf8: true, bytes: raw.bytes, close };
+    const marked = readByteOrderMark(raw.head);
+    const encoding = marked ?? parseEncoding(options.encoding ?? 'utf-8');
+    checkText(name, raw.head, encoding);
+    const utf8 = toUtf8(name, raw.bytes, encoding);
+    const { head, isWhole, bytes } = await open(options.skipRows ? skipLines(utf8, options.skipRows) : utf8);
+    const isPlainUtf8 = marked === undefined && encoding === 'utf-8';
+    return { name, head: Buffer.from(head).toString(), isWhole, isPlainUtf8, bytes, close };
   } catch (error) {
-    compressed.close();
+    close();
     throw error;
   }
 }
@@ -55,22 +77,40 @@ export const standardInputName = 'standard input';
 const formatFilesHint = (name: string): string =>
   name === standardInputName
     ? 'to process these bytes as one item, save them to a file, and use --files FILE'
-    : `to process the file itself, use --files ${name}`;
+    : `to process the file itself, use --files ${quoteWord(name)}`;
 
-/** The signature is followed by the header of a page. */
-const isParquet = (head: Uint8Array): boolean => Buffer.from('PAR1\x15').equals(head.subarray(0, 5));
+/** A pipe would lose the name of the unpacked file, and the name shows the format. */
+const formatUnpackHint = (name: string, compression: Compression): string =>
+  `unpack it with ${unpackers[compression]} ${name === standardInputName ? 'FILE' : quoteWord(name)}, and use the unpacked file as the input`;
 
-const createNotTextError = (name: string): InputError =>
-  new InputError(`${name} is not text`, { hint: formatFilesHint(name) });
+const toLatin1 = (head: Uint8Array, bytes?: number): string => Buffer.from(head).toString('latin1', 0, bytes);
 
-function unpack(name: string, { head, bytes }: Peeked, allowance: GrowthAllowance): Bytes {
+const isWorkbook = (name: string, head: Uint8Array): boolean =>
+  detectCompression(head) === 'zip' &&
+  (/\.xls[xm]$/i.test(name) || /\[Content_Types\]\.xml|xl\/(?:workbook|worksheets|_rels)/.test(toLatin1(head)));
+
+/** @throws InputError that names the format of the file. */
+function checkText(name: string, head: Uint8Array, encoding: string): void {
+  const start = toLatin1(head, 128);
+  // The signature is followed by the header of a page.
+  if (start.startsWith('PAR1\x15'))
+    throw new InputError(`${name} is a Parquet file, which cannot be read from a stream`, {
+      hint: 'use das run --input FILE.parquet',
+    });
+  if (start.startsWith('\xd0\xcf\x11\xe0') || (start.startsWith('PK\x03') && start.includes('vnd.oasis.opendocument')))
+    throw new InputError(`${name} is an .xls or OpenDocument file, or has a password`, {
+      hint: `save it as .xlsx without a password; ${formatFilesHint(name)}`,
+    });
   const compression = detectCompression(head);
-  if (compression === undefined) return bytes;
-  if (compression === 'gzip') return gunzip(name, bytes, allowance);
-  const command = `${unpackers[compression]} ${name === standardInputName ? 'FILE' : name}`;
-  throw new InputError(`${name} is compressed with ${compression}`, {
-    expected: 'text, or gzip',
-    hint: `unpack it first: ${command} | das run …; ${formatFilesHint(name)}`,
+  if (compression !== undefined)
+    throw new InputError(`${name} is compressed with ${compression}`, {
+      expected: 'text, gzip or .xlsx',
+      hint: `${formatUnpackHint(name, compression)}; ${formatFilesHint(name)}`,
+    });
+  if (!head.includes(0) || encoding.startsWith('utf-16')) return;
+  const line = toLatin1(head, head.indexOf(0)).split('\n').length;
+  throw new InputError(`${name} is not text: line ${line} has a NUL character`, {
+    hint: `if it is UTF-16, use --encoding utf-16${head[0] === 0 ? 'be' : 'le'}; ${formatFilesHint(name)}`,
   });
 }
 
@@ -89,7 +129,7 @@ export const createGrowthAllowance = (): GrowthAllowance => ({ bytes: freeGrowth
 
 const createGrowthError = (name: string): InputError =>
   new InputError(`${name} unpacks to more than ${growthMax} times its size`, {
-    hint: `unpack it first: gzip -dc < ${name === standardInputName ? 'FILE' : name} | das run …`,
+    hint: formatUnpackHint(name, 'gzip'),
   });
 
 async function* gunzip(name: string, source: Bytes, allowance: GrowthAllowance): AsyncGenerator<Uint8Array, void> {
@@ -109,29 +149,4 @@ async function* gunzip(name: string, source: Bytes, allowance: GrowthAllowance):
     if (!String((error as { code?: unknown }).code).startsWith('Z_')) throw error;
     throw new InputError(`the gzip data of ${name} is damaged or incomplete: ${(error as Error).message}`);
   }
-}
-
-async function* toUtf8(bytes: Bytes, encoding: TextEncoding): AsyncGenerator<Uint8Array, void> {
-  // Do not decode UTF-8. A decoder would replace invalid bytes, but they must be reported as an error. So only remove the byte order mark.
-  if (encoding === 'utf-8') return yield* removeByteOrderMark(bytes);
-  const decoder = new TextDecoder(encoding);
-  for await (const chunk of bytes) yield Buffer.from(decoder.decode(chunk, { stream: true }));
-  yield Buffer.from(decoder.decode());
-}
-
-const byteOrderMark = Buffer.from('\ufeff');
-
-async function* removeByteOrderMark(bytes: Bytes): AsyncGenerator<Uint8Array, void> {
-  let start: Buffer | undefined = Buffer.alloc(0);
-  for await (const chunk of bytes) {
-    if (start === undefined) {
-      yield chunk;
-      continue;
-    }
-    start = Buffer.concat([start, chunk]);
-    if (start.length < byteOrderMark.length && byteOrderMark.subarray(0, start.length).equals(start)) continue;
-    yield start.subarray(0, byteOrderMark.length).equals(byteOrderMark) ? start.subarray(byteOrderMark.length) : start;
-    start = undefined;
-  }
-  if (start !== undefined && start.length > 0) yield start;
 }

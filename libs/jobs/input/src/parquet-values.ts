@@ -53,7 +53,8 @@ function formatScalar(value: unknown, column: SchemaTree): string {
   if (ArrayBuffer.isView(value)) return refuse(column, 'binary data');
   if (typeof value === 'bigint') return String(value);
   if (typeof value !== 'number' || type === 'INT32') return JSON.stringify(value);
-  if (!Number.isFinite(value)) return refuse(column, String(value));
+  // JSON has no such numbers. `float` of Python and `Number` of JavaScript read these texts.
+  if (!Number.isFinite(value)) return `"${value}"`;
   // With a decimal point, Python gets a float in every row.
   return Object.is(value, -0) ? '-0.0' : String(value).replace(/^-?\d+$/, '$&.0');
 }

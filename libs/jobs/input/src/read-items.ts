@@ -1,19 +1,14 @@
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
-import {
-  type Choice,
-  type FileFormat,
-  type Refusal,
-  applyChoice,
-  chooseFormat,
-  hasField,
-} from './core/choose-format.js';
-import { hasMarkedNames } from './core/csv-head.js';
-import { type InputFormat, findChangingNumber } from './core/detect-format.js';
+import { type Choice, type FileFormat, applyChoice, chooseFormat, hasField } from './core/choose-format.js';
+import { hasMarkedNames, quotedRow } from './core/csv-head.js';
+import { type InputFormat, type Refusal, findChangingNumber, hasReturnsOnly } from './core/detect-format.js';
 import type { InputSummary } from './core/input-summary.js';
-import { type FormatOptions, detectDialect } from './core/table-dialect.js';
+import { type FormatOptions, detectDialect, findTableOption, inspectTop } from './core/table-dialect.js';
 import { readRecords } from './csv-records.js';
 import { formatRows } from './csv-rows.js';
+import { toLineFeeds } from './decode-text.js';
+import { checkHeaderRow } from './table-header.js';
 import { InputError } from './input-error.js';
 import { type OpenedInput, createGrowthAllowance, headBytesMax, openInput } from './open-input.js';
 import { ArraySplitter } from './core/array-splitter.js';
@@ -59,8 +54,8 @@ export async function* readItems(
   let waitingBytes = 0;
   const allowance = createGrowthAllowance();
   for await (const { name, bytes } of files) {
-    const file = await openInput(name, bytes, options.isLive, allowance);
-    if (waitingBytes === 0 && hasField(file, options.isNamedField))
+    const file = await openInput(name, bytes, options, allowance);
+    if (waitingBytes === 0 && hasField(file, options, options.isNamedField))
       choice = getKnownChoice({ ...options, readsLines: false });
     waitingBytes += Buffer.byteLength(file.head);
     if (choice === undefined && file.isWhole && waitingBytes < headBytesMax && waiting.length < waitingFilesMax) {
@@ -79,10 +74,10 @@ export async function* readItems(
 }
 
 /** Returns the format if the content has no influence on it, and a choice if the options imply a table. */
-function getKnownChoice({ format, delimiter, header, readsLines }: ReadOptions): InputFormat | Choice | undefined {
-  if (format !== 'auto') return format;
-  if (delimiter !== undefined || header !== undefined) return { format: 'csv' };
-  return readsLines ? 'lines' : undefined;
+function getKnownChoice(options: ReadOptions): InputFormat | Choice | undefined {
+  if (options.format !== 'auto') return options.format;
+  if (findTableOption(options) !== undefined) return { format: 'csv' };
+  return options.readsLines ? 'lines' : undefined;
 }
 
 /** Reads a small file to its end, and releases its streams. */
@@ -99,6 +94,12 @@ function choose(files: readonly OpenedInput[], { summary }: ReadOptions): Choice
 }
 
 function toItemLines(file: OpenedInput, choice: InputFormat | Choice, options: ReadOptions): ItemLines {
+  if (file.isWorkbook === true && (options.format === 'auto' || options.format === 'csv')) {
+    options.summary.addFile(file.name, 'csv');
+    return { name: file.name, format: 'csv', isGuess: false, lines: readSheet(file, options) };
+  }
+  if (file.isWorkbook === true)
+    throw new InputError(`${file.name} is a workbook, but the format is ${options.format}`, { hint: 'omit --format' });
   const { format, isGuess } =
     typeof choice === 'string' ? { format: choice, isGuess: false } : unwrap(applyChoice(choice, file));
   options.summary.addFile(file.name, format);
@@ -108,16 +109,29 @@ function toItemLines(file: OpenedInput, choice: InputFormat | Choice, options: R
 function toLines(file: OpenedInput, format: InputFormat, options: ReadOptions): AsyncIterable<Uint8Array> {
   const { name, bytes } = file;
   if (format === 'json') return splitArray(name, bytes);
-  if (format !== 'csv') return bytes;
-  const { header, itemBytesMax, summary } = options;
+  if (format !== 'csv') return hasReturnsOnly(file) ? toLineFeeds(bytes) : bytes;
+  const { itemBytesMax, summary, skipRows = 0, isNamedField } = options;
   const dialect = unwrap(detectDialect(file, options));
-  const records = readRecords(bytes, { ...dialect, name, rowBytesMax: itemBytesMax });
-  const isNamed = hasMarkedNames(file.head) || hasField(file, options.isNamedField);
-  return formatRows(records, {
+  const { rows, later } = inspectTop(file, dialect, options);
+  // Quotes around all names mark a header, unless the row is a title.
+  const first = rows[0]?.fields ?? [];
+  const isMarked = hasMarkedNames(file.head) && first.filter(Boolean).length === later?.row.fields.length;
+  const isNamed = isNamedField !== undefined && first.some(isNamedField);
+  checkHeaderRow(name, rows, isMarked ? undefined : later, options);
+  const records = readRecords(bytes, {
+    ...dialect,
     name,
-    header: header ?? (isNamed || undefined),
-    onColumns: (columns) => summary.addColumns(columns),
+    rowBytesMax: itemBytesMax,
+    skippedLines: skipRows,
+    onEmptyLines: (count) => summary.addEmptyLines(count),
   });
+  const header = options.header ?? (hasMarkedNames(file.head) || isNamed || undefined);
+  return formatRows(records, { name, header, summary, hasExactNames: quotedRow.test(file.head) });
+}
+
+/** Most inputs are text, so the libraries for workbooks are loaded late. */
+async function* readSheet(file: OpenedInput, options: ReadOptions): AsyncGenerator<Uint8Array, void> {
+  yield* (await import('./xlsx/read-sheet.js')).readSheet(file, options);
 }
 
 function unwrap<T extends object>(outcome: T | Refusal): T {

@@ -1,6 +1,7 @@
 import type { AsyncBuffer } from 'hyparquet';
 import { formatMembers } from './core/json-text.js';
 import { InputError } from './input-error.js';
+import { nameType } from './parquet-types.js';
 import { formatValue, parsers, withRawDecimal } from './parquet-values.js';
 
 /** Number of rows that are yielded together. */
@@ -19,6 +20,15 @@ export async function* readParquet(name: string, file: AsyncBuffer): AsyncGenera
       hint: `to read the file in your script, use --files ${name}`,
     });
   }
+}
+
+/** Returns the columns of a Parquet file that have another type than text, with the names of these types. @throws Error if it is damaged. */
+export async function readColumnTypes(file: AsyncBuffer): Promise<[column: string, type: string][]> {
+  const { parquetMetadataAsync, parquetSchema } = await import('hyparquet');
+  return parquetSchema(await parquetMetadataAsync(file)).children.flatMap(({ element }) => {
+    const type = nameType(element);
+    return type === undefined ? [] : [[element.name, type]];
+  });
 }
 
 async function* readGroups(file: AsyncBuffer): AsyncGenerator<Uint8Array, void> {

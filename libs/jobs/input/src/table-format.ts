@@ -1,4 +1,4 @@
-import type { Column } from './core/table.js';
+import type { Column, Table } from './core/table.js';
 
 /** Writes one file. Each method returns its next bytes. Cells are JSON texts. */
 export interface TableWriter {
@@ -10,11 +10,36 @@ export interface TableWriter {
 export interface TableFormat<Kind> {
   /** Size of the rows that are written together (characters of JSON). */
   readonly groupChars: number;
-  /** Returns what the format must know about a cell before the file begins. @throws TableError. */
-  readonly classify: (json: string) => Kind;
-  /** Begins a file. `hasBlankRow` is true if all cells of some row are null. @throws TableError. */
-  readonly open: (columns: readonly Column<Kind>[], hasBlankRow: boolean) => TableWriter;
+  /** Returns what the format must know about a cell before the file begins. A cell of an item comes with its field. @throws TableError. */
+  readonly classify: (json: string, itemField?: string) => Kind;
+  /** Returns whether the format changes a cell, so that no spreadsheet runs it. */
+  readonly isGuarded?: (json: string) => boolean;
+  /** Begins a file. @throws TableError. */
+  readonly open: (
+    columns: readonly Column<Kind>[],
+    table: Pick<Table<Kind>, 'hasBlankRow' | 'rowCount'>,
+  ) => TableWriter;
 }
+
+/** What a table of results takes over from the input of its job. */
+export interface TableForm {
+  readonly hasSemicolons?: boolean | undefined;
+  readonly hasByteOrderMark?: boolean | undefined;
+  readonly hasCrlf?: boolean | undefined;
+  /** For each column of a Parquet file, its name and the name of its type. */
+  readonly columnTypes?: string[][] | undefined;
+}
+
+export interface WriteOptions {
+  readonly form?: TableForm | undefined;
+  /** True if a program reads the CSV or TSV file. A text that looks like a formula then stays unchanged. */
+  readonly rawCells?: boolean | undefined;
+  /** Called before the first byte of CSV or TSV, with the number of cells that get an apostrophe. */
+  readonly onGuarded?: ((count: number) => void) | undefined;
+}
+
+/** Returns the text of a cell. Any value other than a text is shown as JSON. */
+export const toCellText = (json: string): string => (json.startsWith('"') ? (JSON.parse(json) as string) : json);
 
 /** A format cannot hold the values unchanged. Nothing was written. The caller can use JSON lines instead. */
 export class TableError extends Error {

@@ -1,15 +1,11 @@
 import { type SchemaElement, ByteWriter, ParquetWriter } from 'hyparquet-writer';
 import { getJsonType } from './core/json-text.js';
-import { type TableFormat, isUnicode } from './table-format.js';
+import type { Column } from './core/table.js';
+import { type ColumnType, parseType } from './parquet-types.js';
+import { type TableFormat, type TableWriter, type WriteOptions, isUnicode } from './table-format.js';
 
-/** `integer` fits a double and 64 bits, and `long` only 64 bits. */
-type Kind = 'text' | 'boolean' | 'integer' | 'long' | 'double' | 'json';
-
-interface ColumnType {
-  readonly element: Pick<SchemaElement, 'type' | 'converted_type'>;
-  readonly encoding?: 'PLAIN';
-  readonly parse: (json: string) => unknown;
-}
+/** `integer` fits a double and 64 bits, and `long` only 64 bits. `kept` fits the type that its column has in the input. */
+type Kind = 'text' | 'boolean' | 'integer' | 'long' | 'double' | 'json' | 'kept';
 
 /** A column has the first type that holds all its cells unchanged. */
 const types: readonly (ColumnType & { readonly holds: readonly Kind[] })[] = [
@@ -24,44 +20,60 @@ const jsonType: ColumnType = { element: { type: 'BYTE_ARRAY', converted_type: 'J
 /** Programs print a double with at most this number of significant digits. */
 const doubleDigitsMax = 17;
 
-/** The format Parquet. Lists, objects and columns of mixed types have its type JSON. */
-export const parquetFormat: TableFormat<Kind> = {
-  // The encoding of a row group blocks the event loop of the node, so groups are small.
-  groupChars: 512 * 1024,
-  classify,
-  open(given) {
-    const columns = given.map(({ name, kinds }) => ({
-      name,
-      ...(types.find(({ holds }) => [...kinds].every((kind) => holds.includes(kind))) ?? jsonType),
-    }));
-    const schema: SchemaElement[] = [
-      { name: 'root', num_children: columns.length },
-      ...columns.map(({ name, element }) => ({ name, repetition_type: 'OPTIONAL' as const, ...element })),
-    ];
-    const bytes = new ByteWriter();
-    const writer = new ParquetWriter({ writer: bytes, schema: schema.map(withJsonAsText), statistics: false });
-    return {
-      write(rows) {
-        const columnData = columns.map(({ name, encoding, parse }, at) => ({
-          name,
-          encoding,
-          data: rows.map(({ [at]: json = 'null' }) => (json === 'null' ? null : parse(json))),
-        }));
-        void writer.write({ columnData, rowGroupSize: rows.length });
-        return takeBytes(bytes);
-      },
-      finish() {
-        writer.schema = schema;
-        void writer.finish();
-        return takeBytes(bytes);
-      },
-    };
-  },
-};
+/** Returns the format Parquet. The columns of the items keep their types. Lists, objects and columns of mixed types have the type JSON. */
+export function createParquetFormat({ form }: WriteOptions): TableFormat<Kind> {
+  const kept = new Map(form?.columnTypes?.map(([column, type = '']) => [column, parseType(type)]));
+  const chooseType = ({ name, kinds }: Column<Kind>): ColumnType =>
+    ([...kinds].every((kind) => kind === 'kept') ? kept.get(name) : undefined) ??
+    types.find(({ holds }) => [...kinds].every((kind) => holds.includes(kind))) ??
+    jsonType;
+  return {
+    // The encoding of a row group blocks the event loop of the node, so groups are small.
+    groupChars: 512 * 1024,
+    classify: (json, field) => (field !== undefined && canHold(kept.get(field), json) ? 'kept' : classify(json)),
+    open: (columns) => openFile(columns.map((column) => ({ name: column.name, ...chooseType(column) }))),
+  };
+}
 
-/** The library would format JSON again and round its numbers. So it writes the cells as text, and only the footer has their real type. */
-const withJsonAsText = (element: SchemaElement): SchemaElement =>
-  element.converted_type === 'JSON' ? { ...element, converted_type: 'UTF8' } : element;
+function canHold(type: ColumnType | undefined, json: string): boolean {
+  try {
+    return type?.parse(json) !== undefined;
+  } catch {
+    return false;
+  }
+}
+
+function openFile(columns: readonly (ColumnType & { readonly name: string })[]): TableWriter {
+  const schema: SchemaElement[] = [
+    { name: 'root', num_children: columns.length },
+    ...columns.map(({ name, element }) => ({ name, repetition_type: 'OPTIONAL' as const, ...element })),
+  ];
+  const bytes = new ByteWriter();
+  const writer = new ParquetWriter({ writer: bytes, schema: schema.map(withoutMeaning), statistics: false });
+  return {
+    write(rows) {
+      const columnData = columns.map(({ name, encoding, parse }, at) => ({
+        name,
+        encoding,
+        data: rows.map(({ [at]: json = 'null' }) => (json === 'null' ? null : parse(json))),
+      }));
+      void writer.write({ columnData, rowGroupSize: rows.length });
+      return takeBytes(bytes);
+    },
+    finish() {
+      writer.schema = schema;
+      void writer.finish();
+      return takeBytes(bytes);
+    },
+  };
+}
+
+/** The library would convert values again, and round them. So it writes their stored form, and only the footer has their real type. */
+const withoutMeaning = (element: SchemaElement): SchemaElement => ({
+  ...element,
+  converted_type: element.type === 'BYTE_ARRAY' ? 'UTF8' : undefined,
+  logical_type: undefined,
+});
 
 function takeBytes(writer: ByteWriter): Uint8Array {
   const bytes = writer.getBytes().slice();

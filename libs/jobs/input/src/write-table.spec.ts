@@ -8,16 +8,20 @@ import { formatRow } from './core/table.js';
 import { parseExactJson } from './exact-json.js';
 import { readItems } from './read-items.js';
 import { readParquet } from './read-parquet.js';
-import { TableError } from './table-format.js';
+import { TableError, type WriteOptions } from './table-format.js';
+import { peekTableForm } from './table-form.js';
+import { sheetFormat } from './xlsx/write-sheet.js';
 import { writeTable } from './write-table.js';
 
 type Format = Parameters<typeof writeTable>[0] | 'jsonl';
 type Pairs = [item: string | undefined, result: string][];
 
-function write(format: Format, given: Pairs): Promise<Buffer> {
+function write(format: Format, given: Pairs, options?: WriteOptions): Promise<Buffer> {
   const pairs = given.map(([item, result]) => ({ item, result }));
   return buffer(
-    Readable.from(format === 'jsonl' ? pairs.map(formatRow) : writeTable(format, () => Readable.from([pairs]))),
+    Readable.from(
+      format === 'jsonl' ? pairs.map(formatRow) : writeTable(format, () => Readable.from([pairs]), options),
+    ),
   );
 }
 const writeText = async (format: Format, ...pairs: Pairs) => String(await write(format, pairs));
@@ -52,7 +56,7 @@ describe('a table', () => {
     ).toBe('a,b,result.b,c,d,$error\n0,0,,,,no\n1,1,1,,"",\n2,2,3,,"x,""y""",\n'));
 
   it('has a row for each object of a list, and a cell for any other list', async () => {
-    expect(await writeText('csv', ['0', '[]'], ['1', '[ {"a":1}, {"b":[2]} ]'])).toBe('item,a,b\n1,1,\n1,,[2]\n');
+    expect(await writeText('csv', ['0', '[]'], ['1', '[ {"a":1}, {"b":[2]} ]'])).toBe('item,a,b\n0,,\n1,1,\n1,,[2]\n');
     expect(await writeText('tsv', ['0', '[]'], ['1', '[{},1]'])).toBe('item\tresult\n0\t[]\n1\t[{},1]\n');
   });
 
@@ -66,9 +70,62 @@ describe('a table', () => {
     expect(await writeText('csv', [undefined, wide])).toMatch(/,k1999,\$more\n0,.*,1999,"\{""k2000"":2000\}"\n$/);
   });
 
-  it.each(['csv', 'parquet'] as const)('can be written in several pieces: %s', async (format) => {
+  it.each(['csv', 'xlsx', 'parquet'] as const)('can be written in several pieces: %s', async (format) => {
     const rows = Array.from({ length: 300 }, (_, at) => `{"a":"${String(at).padEnd(2_000)}"}`);
     expect(await read(`r.${format}`, await write(format, [[undefined, `[${rows.join()}]`]]))).toEqual(rows);
+  });
+});
+
+describe('a table for a spreadsheet', () => {
+  const pairs: Pairs = [
+    ['{"=a":"=1+1","b":-5}', '[{"=a":"=1+1","c":"@SUM(1)"},{"=a":"=1+1","c":"x;=1"}]'],
+    ['{"=a":"@ann","b":"-5"}', '{"=a":"@ann","c":"+49 170 1234"}'],
+  ];
+
+  it('has an apostrophe before each formula, and counts them', async () => {
+    const onGuarded = jest.fn();
+    expect(String(await write('csv', pairs, { onGuarded }))).toBe(
+      `'=a,b,c\n'=1+1,-5,'@SUM(1)\n'=1+1,-5,"x;=1"\n@ann,-5,+49 170 1234\n`,
+    );
+    expect(onGuarded.mock.calls).toEqual([[4]]);
+  });
+
+  it('has unchanged cells for a program', async () =>
+    expect(String(await write('tsv', pairs, { rawCells: true }))).toMatch(/^=a\tb\tc\n=1\+1\t-5\t@SUM\(1\)\n/));
+
+  it.each([
+    ['in.csv', '\ufeffa;b\r\n1,5;x\r\n', '\ufeffa;b\r\n1,5;"x;y"\r\n'],
+    ['in.csv.gz', gzipSync('a;b\n1;2\n'), 'a;b\n1,5;"x;y"\n'],
+    ['in.tsv', Buffer.from('\ufeffa\tb\n', 'utf16le'), '\ufeffa,b\n"1,5",x;y\n'],
+    ['in.jsonl', '\ufeff1\r\n', 'a,b\n"1,5",x;y\n'],
+  ])('has the form of the input %s', async (name, content, expected) => {
+    const given = Readable.from([{ name, bytes: Readable.from([Buffer.from(content)]) }]);
+    const { files, form } = await peekTableForm(given, { format: 'auto' });
+    for await (const { bytes } of files) expect(await buffer(bytes)).toEqual(Buffer.from(content));
+    expect(String(await write('csv', [[undefined, '{"a":"1,5","b":"x;y"}']], { form }))).toBe(expected);
+  });
+
+  it('keeps all texts and digits as .xlsx, and has the same bytes each time', async () => {
+    const values = [
+      '"=1+1"',
+      '"007"',
+      '" <é😀>&\\r\\n\\u0000_x0041_ "',
+      '9007199254740993',
+      '0.1',
+      '1e400',
+      'true',
+      '[1]',
+    ];
+    const rows: Pairs = values.map((value) => ['"x"', value]);
+    const file = await write('xlsx', rows);
+    const items = (await read('r.xlsx', file)).map((item) => (JSON.parse(item) as { result: string }).result);
+    expect(items).toEqual(values.map((value) => (value.startsWith('"') ? JSON.parse(value) : value) as string));
+    expect(await write('xlsx', rows)).toEqual(file);
+  });
+
+  it('is refused as .xlsx if a cell or the sheet would be cut', async () => {
+    await expect(write('xlsx', [['1', `"${'a'.repeat(32_768)}"`]])).rejects.toThrow('longer than a cell');
+    expect(() => sheetFormat.open([], { rowCount: 2 ** 20, hasBlankRow: false })).toThrow('a sheet has 1048575');
   });
 });
 
@@ -97,6 +154,7 @@ describe('a table of awkward values', () => {
   const toCells = (rows: string[], parse: (json: string) => unknown) =>
     rows.map((row) => Array.from(listMembers(row) ?? [], ([name, json]) => [name, parse(json)]));
   const toText = (json: string): unknown => (/^["n]/.test(json) ? JSON.parse(json) : json);
+  const hasValue = (row: string) => [...(listMembers(row)?.values() ?? [])].some((json) => json !== 'null');
   const mayBeRefused = (row: string) =>
     /\\u0000|\\ud800|^\{"sep=|[{,]"\ufeff/.test(row) || [...(listMembers(row)?.values() ?? [])].join() === 'null';
 
@@ -112,6 +170,7 @@ describe('a table of awkward values', () => {
         const written = await write(
           format,
           rows.map((row) => [undefined, row]),
+          { rawCells: true },
         ).catch((error: Error) => error);
         if (!Buffer.isBuffer(written))
           return expect({ written, some: rows.some(mayBeRefused) }).toEqual({
@@ -121,11 +180,13 @@ describe('a table of awkward values', () => {
         const file = name.endsWith('.gz') ? gzipSync(written) : written;
         const items = await read(name, file).catch((error: Error) => {
           // If a name is a number and the next row has only quoted cells, nothing shows that there is a header. The reader then asks.
-          expect(error.message).toContain('looks like data');
+          expect(error.message).toMatch(/looks like data|two header rows/);
           return read(name, file, true);
         });
         const isText = format === 'csv' || format === 'tsv';
-        expect(toCells(items, parseExactJson)).toEqual(toCells(rows, isText ? toText : parseExactJson));
+        expect(toCells(items, parseExactJson)).toEqual(
+          toCells(isText ? rows.filter(hasValue) : rows, isText ? toText : parseExactJson),
+        );
       }),
     ),
   );

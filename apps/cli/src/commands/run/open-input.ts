@@ -1,6 +1,7 @@
 /* Opens the input that the flags of `das run` name. */
 import type { Readable } from 'node:stream';
 import { withWatch } from '@das/api-client';
+import { findTableOption } from '@das/input';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
 import { formatSkipped } from '../../input/find-files.js';
@@ -32,21 +33,26 @@ export function openLiveInput(context: Context, items: ItemPlan): Upload | undef
   if (context.io.streamed !== true || follow !== true || dryRun === true) return undefined;
   if (liveObstacle !== undefined)
     return void context.note(`with ${liveObstacle}, the job starts when its input is complete`);
-  if (
-    format !== undefined &&
-    !['auto', 'csv'].includes(format.format) &&
-    (format.delimiter ?? format.header) !== undefined
-  )
-    throw new UsageError(`--colsep and --header apply only to tables, but the format is ${format.format}`, {
-      field: '--format',
-      hint: 'use --format csv',
-    });
+  if (format !== undefined && !['auto', 'csv'].includes(format.format) && findTableOption(format) !== undefined)
+    throw new UsageError(
+      `--colsep, --header, --skip-rows and --sheet apply only to tables, but the format is ${format.format}`,
+      {
+        field: '--format',
+        hint: 'use --format csv',
+      },
+    );
+  const isText = format === undefined || (format.format === 'auto' && findTableOption(format) === undefined);
   context.note(
-    format === undefined
+    isText
       ? 'each line of standard input is an item of text (--format ndjson reads JSON values)'
       : 'reading items from standard input',
   );
-  return { input: { open: liveInput }, liveFormat: format, parts: [], skipped: [] };
+  return {
+    input: { open: liveInput },
+    liveFormat: format && isText ? { ...format, format: 'lines' } : format,
+    parts: [],
+    skipped: [],
+  };
 }
 
 /** Opens piped input. Returns undefined if nothing is piped in. */

@@ -10,6 +10,7 @@ import {
   splitPages,
 } from '@das/contracts';
 import { resolveOwnHome } from '@das/cluster-home';
+import { readTable } from '../read-table.js';
 import { readWholeLines } from '../../client/read-whole-lines.js';
 import type { Context } from '../../context.js';
 import { parseOutputName } from '../../core/parse.js';
@@ -155,7 +156,12 @@ export class CommandResults {
   async copy(write: Write, signal: AbortSignal): Promise<void> {
     const format = parseOutputName(this.plan.output).table;
     const bytes = format
-      ? readWholeLines(this.client, api.getRows, { job: this.job.id, format, partial: true }, { signal })
+      ? readTable(
+          this.context,
+          this.client,
+          { job: this.job.id, format, rawCells: this.plan.rawCells, partial: true },
+          signal,
+        )
       : this.#readJson(signal);
     if (bytes === undefined) return this.#printBytes({ stdout: write }, signal);
     for await (const piece of bytes) await write(piece);

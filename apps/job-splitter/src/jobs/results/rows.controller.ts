@@ -4,6 +4,7 @@ import {
   type RequestOf,
   api,
   getResultKind,
+  guardedCellsHeader,
   hasOutput,
   isJobEnded,
   splitPages,
@@ -31,7 +32,12 @@ type Pages = AsyncIterable<ItemResult[]>;
 /** Maximum number of rows whose items are in memory together. */
 const batchMax = 500;
 const failureStart = '{"$failed":';
-const mediaTypes = { csv: 'text/csv', tsv: 'text/tab-separated-values', parquet: 'application/vnd.apache.parquet' };
+const mediaTypes = {
+  csv: 'text/csv',
+  tsv: 'text/tab-separated-values',
+  xlsx: 'application/vnd.openxmlformats-officedocument.spreadsheetml.sheet',
+  parquet: 'application/vnd.apache.parquet',
+};
 /** The headers of a table wait this long for a refusal (ms). A client waits 20 s for them. A later refusal closes the connection. */
 const refusalWaitMs = 10_000;
 
@@ -60,11 +66,22 @@ export class RowsController {
         follow && pair.item === undefined && isFailure(pair.result) ? `${pair.result}\n` : formatRow(pair);
       return void (await sendLines(response, endAtRestart(formatPages(read(), toLine)), { isLive: true }));
     }
-    const cancel = this.clock.callAfter(refusalWaitMs, () => response.flushHeaders());
+    const { rawCells } = request;
+    const { input } = record.spec;
+    const form = input.kind === 'blocks' ? input.table : undefined;
+    const onGuarded = (count: number | 'unknown'): void => {
+      const isGuarded = rawCells !== true && (format === 'csv' || format === 'tsv');
+      if (isGuarded && !response.headersSent) response.setHeader(guardedCellsHeader, count);
+    };
+    const cancel = this.clock.callAfter(refusalWaitMs, () => {
+      onGuarded('unknown');
+      response.flushHeaders();
+    });
+    const readAll = () => readWhileOpen(partial ? markMissing(read(), record) : read(), response);
     try {
       await sendPages(
         response.status(200).type(mediaTypes[format]),
-        writeTable(format, () => readWhileOpen(read(), response)),
+        writeTable(format, readAll, { form, rawCells, onGuarded }),
       );
     } catch (thrown) {
       if (!(thrown instanceof TableError)) throw thrown;
@@ -77,14 +94,21 @@ export class RowsController {
   }
 
   /** Partial results contain the numbers of their items. Other results are counted. */
-  async *#readResults(record: JobRecord, { follow, partial }: Request, response: Response): Pages {
+  async *#readResults(record: JobRecord, { format, follow, partial }: Request, response: Response): Pages {
     if (hasOutput(record.spec)) {
       const gone = follow ? () => response.destroyed : undefined;
       for await (const outcomes of this.output.readOutcomes(record, gone))
         yield outcomes.map((outcome) => ({ item: outcome.item, result: JSON.stringify(toOutcomeRow(outcome)) }));
       return;
     }
-    if (partial) return yield* this.partial.readAll(record);
+    if (partial) {
+      for await (const page of this.partial.readAll(record, format !== 'ndjson'))
+        yield page.map(({ item, result, ...row }) => ({
+          item,
+          result: row.isFailure ? `{"$error":${result}}` : result,
+        }));
+      return;
+    }
     const bytes = follow ? this.following.follow(record, () => response.destroyed) : this.results.readAll(record);
     let count = 0;
     for await (const lines of splitPages(bytes)) yield lines.map((result) => ({ item: count++, result }));
@@ -123,6 +147,18 @@ function checkRequest({ format, follow, partial }: Request, record: JobRecord): 
         hint: 'wait for its end, or get the rows as NDJSON (--with-items)',
       },
     );
+}
+
+/** Adds a last row that counts the items without an outcome. They get no rows of their own, because a range can have billions. */
+async function* markMissing(batches: AsyncIterable<Pair[]>, { items, state }: JobRecord): AsyncIterable<Pair[]> {
+  let missing = items;
+  for await (const pairs of batches) {
+    missing -= pairs.length;
+    yield pairs;
+  }
+  if (missing <= 0 || state === 'succeeded') return;
+  const message = `the job ${state === 'failed' ? 'failed' : 'was cancelled'} before ${missing} of its ${items} items had ended`;
+  yield [{ item: undefined, result: JSON.stringify({ $error: { message } }) }];
 }
 
 async function* readWhileOpen(batches: AsyncIterable<Pair[]>, response: Response): AsyncIterable<Pair[]> {

@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import { Fault, limits } from '@das/contracts';
-import { changesAsNumber } from '@das/input';
+import { changesAsNumber, encodingHint } from '@das/input';
 import { getErrorMessage, isNestedDeeper } from '@das/kernel';
 import { keepPlain } from '../../shared/exact-items.js';
 import type { BlockBuilder, Block } from '../block-builder.js';
@@ -21,6 +21,8 @@ const newline = 0x0a;
  * Only one incomplete line and one incomplete block are buffered, so the memory does not depend on the length of the file.
  */
 export class BlockCutter {
+  /** Number of items of text that are empty, or have only spaces. */
+  blankItems = 0;
   readonly #decoder = new TextDecoder('utf-8', { ignoreBOM: true });
   #carry: Uint8Array[] = [];
   #carried = 0;
@@ -99,8 +101,10 @@ export class BlockCutter {
   #toItem(text: string): string | undefined {
     const item = this.kind === 'text' ? JSON.stringify(text) : text;
     if (isItemTooLarge(item)) throw createItemTooLargeFault(this.place(this.#line), this.#line);
+    const isBlank = text.trim() === '';
+    if (this.kind === 'text' && isBlank) this.blankItems += 1;
     if (this.kind === 'text') return item;
-    if (text.trim() === '') return undefined;
+    if (isBlank) return undefined;
     checkJson(text, this.#line, this.place);
     if (this.kind === 'guessedJson' && changesAsNumber(text))
       throw createChangedNumberFault(text, this.#line, this.place);
@@ -133,7 +137,7 @@ function checkJson(text: string, line: number, place: (line: number) => string):
       expected: 'one JSON value per line',
       line,
       text: text.slice(0, shownChars),
-      hint: 'for plain text use --format lines',
+      hint: `${line === 1 && text.startsWith('[') ? 'for one JSON array use --format json; ' : ''}for plain text use --format lines`,
     });
   }
 }
@@ -161,7 +165,7 @@ function createNotUtf8Fault(bytes: Uint8Array, line: number, place: (line: numbe
     expected: 'text encoded in UTF-8',
     line,
     text: new TextDecoder().decode(bytes.subarray(0, shownChars)),
-    hint: 'convert the file and keep its extension, for example: iconv -f latin1 -t utf-8 old.csv > new.csv',
+    hint: encodingHint,
   });
 }
 

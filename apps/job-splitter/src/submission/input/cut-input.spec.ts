@@ -40,7 +40,7 @@ describe('a file', () => {
   it.each(['.csv', '.txt'])('in another encoding than UTF-8 is rejected, so that no character is lost: %s', (ending) =>
     expect(cut(Buffer.from('id,town\n1,München\n', 'latin1'), `x${ending}`)).rejects.toMatchObject({
       message: expect.stringMatching(/^x\.(csv, row 1|txt, line 2) is not UTF-8$/) as string,
-      hint: expect.stringContaining('iconv') as string,
+      hint: expect.stringContaining('--encoding windows-1252') as string,
     }),
   );
 
@@ -93,6 +93,8 @@ describe('a file', () => {
     expect(String(summary)).toBe('rows of towns.csv (id, name)');
     await cut('a', 'b.txt', { summary });
     expect(String(summary)).toBe('rows and lines of 2 files (id, name)');
+    await cut('a\n \n\n', 'c.txt', { summary });
+    expect(String(summary)).toContain('; c.txt has 2 empty lines, which are items');
   });
 
   it.each([

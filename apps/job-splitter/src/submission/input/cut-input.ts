@@ -32,7 +32,7 @@ export async function* cutInput(files: AsyncIterable<InputFile>, options: CutOpt
       // A slow source can need a long time for the text from which the format is chosen.
       const next = yield* keepAliveUntil(input.next(), options.clock);
       if (next.done === true) break;
-      yield* cutLines(next.value, builder);
+      yield* cutLines(next.value, builder, options);
     }
   } catch (error) {
     throw error instanceof InputError ? toFault(error) : error;
@@ -46,12 +46,18 @@ export async function* cutInput(files: AsyncIterable<InputFile>, options: CutOpt
 async function* cutLines(
   { name, format, isGuess, lines }: ItemLines,
   builder: BlockBuilder,
+  { summary }: CutOptions,
 ): AsyncIterable<readonly Block[]> {
   const place = (line: number): string => `${name}, ${places[format]} ${line}`;
   const kind = format === 'ndjson' && isGuess ? 'guessedJson' : 'json';
   const cutter = new BlockCutter(format === 'lines' ? 'text' : kind, builder, place);
   for await (const chunk of lines) yield cutter.push(chunk);
   yield cutter.end();
+  const blank = cutter.blankItems;
+  if (blank > 0)
+    summary.addRemark(
+      `${name} has ${blank === 1 ? '1 empty line, which is an item' : `${blank} empty lines, which are items`}`,
+    );
 }
 
 const places: Readonly<Record<InputFormat, string>> = { ndjson: 'line', lines: 'line', json: 'element', csv: 'row' };

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { guardedCellsHeader } from '../api-bodies.js';
 import { logLinesSchema } from '../dashboard.js';
 import { eventKindSchema, eventPageSchema, jobEventSchema } from '../events.js';
 import { failureGroupIdSchema, failuresViewSchema } from '../failures.js';
@@ -79,14 +80,23 @@ export const getRows = defineRoute({
   http: 'GET /v1/jobs/{id}/rows',
   scope: 'read',
   request: ofJob.extend({
-    format: z.enum(['ndjson', 'csv', 'tsv', 'parquet']).default('ndjson'),
-    partial: flag('return a row for each item that is done; for a table, the job must have ended'),
+    format: z.enum(['ndjson', 'csv', 'tsv', 'xlsx', 'parquet']).default('ndjson'),
+    rawCells: z
+      .boolean()
+      .optional()
+      .describe(
+        `for csv and tsv: put no apostrophe before a text that a spreadsheet would run as a formula; otherwise the header \`${guardedCellsHeader}\` has the number of such cells, or \`unknown\``,
+      ),
+    partial: flag(
+      'return a row for each item that is done; for a table, the job must have ended, and the column `$error` marks the other items',
+    ),
     follow: flag('stream the rows while the job runs, like its results; only for ndjson'),
   }),
   download: {
     'application/x-ndjson': text,
     'text/csv': text,
     'text/tab-separated-values': text,
+    'application/vnd.openxmlformats-officedocument.spreadsheetml.sheet': binary,
     'application/vnd.apache.parquet': binary,
   },
 });

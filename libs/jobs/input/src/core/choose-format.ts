@@ -1,6 +1,6 @@
-import { listNames } from './csv-head.js';
-import { type FileHead, type InputFormat, detectFormats, inputFormats, listLines } from './detect-format.js';
+import { type FileHead, type InputFormat, type Refusal, detectFormats, inputFormats } from './detect-format.js';
 import { units } from './input-summary.js';
+import { type FormatOptions, listNames } from './table-dialect.js';
 
 /** The format of a whole input. */
 export interface Choice {
@@ -13,12 +13,6 @@ export interface Choice {
 export interface FileFormat {
   readonly format: InputFormat;
   readonly isGuess: boolean;
-}
-
-/** The input has no clear list of items. `hint` says how the user can get one. */
-export interface Refusal {
-  readonly refused: string;
-  readonly hint: string;
 }
 
 const isBlank = ({ head, isWhole }: FileHead): boolean => isWhole && head.trim() === '';
@@ -51,7 +45,7 @@ export function applyChoice({ format, source }: Choice, file: FileHead): FileFor
   if (source === undefined && fitting.includes('lines')) return { format, isGuess: false };
   if (source === undefined)
     return {
-      refused: `${found}, but the header and the delimiter apply only to tables`,
+      refused: `${found}, but some of the options apply only to tables`,
       hint: 'remove these options, or use --format csv',
     };
   if (fitting.length === 1 && own !== 'lines' && format !== 'lines') return { format: own, isGuess: false };
@@ -62,10 +56,10 @@ export function applyChoice({ format, source }: Choice, file: FileHead): FileFor
 }
 
 /** Returns whether a file is a table or a list of JSON objects, and has a field that `isNamed` accepts. */
-export function hasField(file: FileHead, isNamed?: (field: string) => boolean): boolean {
+export function hasField(file: FileHead, options: FormatOptions, isNamed?: (field: string) => boolean): boolean {
   if (isNamed === undefined) return false;
   const [format = 'lines'] = detectFormats(file);
-  if (format === 'csv') return listNames(listLines(file)).some(isNamed);
+  if (format === 'csv') return listNames(file, options).some(isNamed);
   return format !== 'lines' && listKeys(file.head).some(isNamed);
 }
 

@@ -1,6 +1,5 @@
 /** Formats of compressed files. Only gzip is unpacked. */
 export type Compression = 'gzip' | 'zstd' | 'bzip2' | 'xz' | 'zip';
-export type TextEncoding = 'utf-8' | 'utf-16le' | 'utf-16be';
 
 const signatures: readonly (readonly [Compression, readonly number[]])[] = [
   ['gzip', [0x1f, 0x8b, 0x08]],
@@ -14,13 +13,13 @@ export const signatureBytes = 10;
 /** In a bzip2 file, a digit and a magic number follow `BZh`. This pattern checks them, because a text can also begin with `BZh`. */
 const bzip2Rest = /^[1-9](1AY&SY|\x17rE8P)/;
 
-/** The commands that unpack each format to standard output. */
+/** The commands that unpack a file, and keep it. */
 export const unpackers: Readonly<Record<Compression, string>> = {
-  gzip: 'gzip -dc',
-  zstd: 'zstd -dc',
-  bzip2: 'bzip2 -dc',
-  xz: 'xz -dc',
-  zip: 'unzip -p',
+  gzip: 'gzip -dk',
+  zstd: 'zstd -dk',
+  bzip2: 'bzip2 -dk',
+  xz: 'xz -dk',
+  zip: 'unzip',
 };
 
 /** Returns the compression, or undefined if the bytes are not compressed. */
@@ -30,12 +29,9 @@ export function detectCompression(head: Uint8Array): Compression | undefined {
   return bzip2Rest.test(String.fromCharCode(...head.subarray(3, signatureBytes))) ? found : undefined;
 }
 
-/**
- * Returns the encoding, or undefined if the bytes are not text. Text in another encoding, such as Latin-1, counts as UTF-8. The program
- * that reads the text then reports the invalid line.
- */
-export function detectEncoding(head: Uint8Array): TextEncoding | undefined {
+/** Returns the encoding that a byte order mark declares, or undefined if there is none. */
+export function readByteOrderMark(head: Uint8Array): string | undefined {
   if (head[0] === 0xff && head[1] === 0xfe) return 'utf-16le';
   if (head[0] === 0xfe && head[1] === 0xff) return 'utf-16be';
-  return head.includes(0) ? undefined : 'utf-8';
+  return head[0] === 0xef && head[1] === 0xbb && head[2] === 0xbf ? 'utf-8' : undefined;
 }

@@ -1,5 +1,5 @@
 /** Characters that can separate the fields of a table if the user names none. */
-const delimiters = ['\t', ',', ';'] as const;
+export const delimiters = ['\t', ',', ';'] as const;
 
 /**
  * If the name of a file does not end in .csv or .tsv, the file counts as a table only if it has at least this many fields per line. With a
@@ -22,6 +22,22 @@ export function findDelimiters(lines: readonly string[]): string[] {
   return [delimiters.reduce((best, next) => (count(next) > count(best) ? next : best), ',')];
 }
 
+/** Returns a delimiter that divides all lines of a table, if the assumed delimiter leaves only one column. */
+export function findOtherDelimiter(lines: readonly string[], assumed: string): string | undefined {
+  const [first] = lines;
+  const divides = (delimiter: string): boolean => first !== undefined && splitFields(first, delimiter).length > 1;
+  if (lines.length < 2 || divides(assumed)) return undefined;
+  return [...delimiters, '|'].find((delimiter) => divides(delimiter) && hasEvenRows(lines, delimiter));
+}
+
+/** Returns whether tab-separated text has quotes, and all of them enclose fields. Excel saves a field with a comma in that way. */
+export function hasOnlyEnclosingQuotes(head: string, isWhole: boolean): boolean {
+  const rest = head.replaceAll(/(?<![^\t\r\n])"(?:[^"]|"")*"(?![^\t\r\n])/g, '');
+  const stray = rest.indexOf('"');
+  const isCut = !isWhole && /^"(?:[^"]|"")*$/.test(rest.slice(stray));
+  return rest !== head && (stray < 0 || isCut);
+}
+
 /**
  * Returns whether the lines are a table. A table has at least two rows, all with the same number of fields. Its first row has at least
  * three distinct names.
@@ -29,18 +45,24 @@ export function findDelimiters(lines: readonly string[]): string[] {
 export function looksLikeTable(lines: readonly string[]): boolean {
   if (findDeclaredDelimiter(lines[0]) !== undefined) return true;
   const [delimiter = ','] = findDelimiters(lines);
-  const names = splitFields(lines[0] ?? '', delimiter).filter((name) => name !== '');
+  const names = splitFields(lines[0] ?? '', delimiter)
+    .map((name) => name.trim())
+    .filter((name) => name !== '');
   if (lines.length < 2 || names.length < fieldsMin || new Set(names).size < names.length) return false;
   return names.every((name) => /^"?\p{L}/u.test(name)) && hasEvenRows(lines, delimiter);
 }
 
-/** Returns the fields of the first row, without their quotes. */
-export function listNames(lines: readonly string[]): string[] {
-  const declared = findDeclaredDelimiter(lines[0]);
-  const [first = ''] = lines.slice(declared === undefined ? 0 : 1);
-  const [delimiter = ','] = declared ?? findDelimiters(lines);
-  return splitFields(first, delimiter).map((name) =>
-    /^".*"$/.test(name) ? name.slice(1, -1).replaceAll('""', '"') : name,
+/** Maximum number of lines above a table in a file whose name does not show its format. */
+const titleLinesMax = 10;
+
+/** Returns whether a table follows a few other lines. It must have names above numbers, because the end of any text can look like a table. */
+export function looksLikeTitledTable(lines: readonly string[]): boolean {
+  return lines.slice(1, titleLinesMax + 1).some((line, at) =>
+    delimiters.some((delimiter) => {
+      const [names = [], values = []] = [line, lines[at + 2] ?? ''].map((one) => splitFields(one, delimiter));
+      const isHeader = values.some(isNumeric) && !names.some(isNumeric) && names.length >= fieldsMin;
+      return isHeader && lines.length > at + 3 && looksLikeTable(lines.slice(at + 1));
+    }),
   );
 }
 
@@ -58,6 +80,9 @@ const numeric = /^\s*[-+]?[.,]?\d[\d.,:/+\- eETZ]*$/;
 /** Matches mail addresses and URLs. */
 const address = /\w@\w|\w:\/\//;
 const missingValue = /^(n\/?a|nan|null|none|-|)$/i;
+
+export const isNumeric = (field: string): boolean => numeric.test(field);
+export const isMissingValue = (field: string): boolean => missingValue.test(field);
 
 /**
  * Returns a field of the first row that looks like data instead of a name. Returns undefined if no field does, or if a word above a number
@@ -78,9 +103,11 @@ function splitFields(line: string, delimiter: string): string[] {
   const fields = [''];
   let canQuote = false;
   let isQuoted = false;
+  let isAtStart = true;
   for (const char of line) {
-    if (fields.at(-1) === '') canQuote = char === '"' && delimiter !== '\t';
+    if (isAtStart) canQuote = char === '"' && delimiter !== '\t';
     if (char === '"' && canQuote) isQuoted = !isQuoted;
+    isAtStart = (char === delimiter && !isQuoted) || (isAtStart && char === ' ');
     if (char === delimiter && !isQuoted) fields.push('');
     else fields[fields.length - 1] += char;
   }

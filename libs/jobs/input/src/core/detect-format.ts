@@ -1,4 +1,4 @@
-import { looksLikeTable } from './csv-head.js';
+import { looksLikeTable, looksLikeTitledTable } from './csv-head.js';
 
 /**
  * How a file is divided into items:
@@ -18,6 +18,14 @@ export interface FileHead {
   readonly head: string;
   /** True if `head` is the complete text. */
   readonly isWhole: boolean;
+  /** True for an `.xlsx` file. It is no text, so `head` is empty. */
+  readonly isWorkbook?: boolean;
+}
+
+/** The input has no clear list of items. `hint` says how the user can get one. */
+export interface Refusal {
+  readonly refused: string;
+  readonly hint: string;
 }
 
 /**
@@ -32,7 +40,7 @@ const arrayStart = /^\[\s*($|[[{"\]]|(-?\d+(\.\d+)?(e[+-]?\d+)?|true|false|null)
  */
 export function detectFormats(file: FileHead): InputFormat[] {
   const name = file.name.replace(/\.gz$/i, '');
-  if (/\.(csv|tsv)$/i.test(name)) return ['csv'];
+  if (file.isWorkbook === true || /\.(csv|tsv)$/i.test(name)) return ['csv'];
   if (/\.(ndjson|jsonl)$/i.test(name)) return ['ndjson'];
   const lines = listLines(file);
   const first = lines[0]?.trim();
@@ -43,7 +51,7 @@ export function detectFormats(file: FileHead): InputFormat[] {
   // If the first line is a JSON object, the format is NDJSON, even if a later line is damaged. That line is then reported as an error.
   if (first.startsWith('{')) return isJson(first) ? ['ndjson'] : [];
   if (lines.every(isJson)) return lines.some(changesAsNumber) ? ['lines'] : ['ndjson', 'lines'];
-  return looksLikeTable(lines) ? ['csv', 'lines'] : ['lines'];
+  return looksLikeTable(lines) || looksLikeTitledTable(lines) ? ['csv', 'lines'] : ['lines'];
 }
 
 /** Returns whether a line is a number that a script would get with other characters, such as `1.10` or `12e4`. Integers keep all digits. */
@@ -58,10 +66,16 @@ export function findChangingNumber(files: readonly FileHead[]): string | undefin
   return lines.every(isJson) ? lines.find(changesAsNumber)?.trim() : undefined;
 }
 
+/** Returns whether the lines end in CR alone, as on old Macs. Next to LF, a CR belongs to its line, as in a progress bar. */
+export const hasReturnsOnly = ({ head, isWhole }: FileHead): boolean =>
+  !head.includes('\n') && (isWhole ? head : head.slice(0, -1)).includes('\r');
+
 /** Returns the lines that are not blank, without an incomplete last line. */
-export function listLines({ head, isWhole }: FileHead): string[] {
-  const all = head.split('\n');
-  return (isWhole ? all : all.slice(0, -1)).map((line) => line.replace(/\r$/, '')).filter((line) => line.trim() !== '');
+export function listLines(file: FileHead): string[] {
+  const all = file.head.split(hasReturnsOnly(file) ? '\r' : '\n');
+  return (file.isWhole ? all : all.slice(0, -1))
+    .map((line) => line.replace(/\r$/, ''))
+    .filter((line) => line.trim() !== '');
 }
 
 /** Detects the format if `head` contains no complete line with text. */

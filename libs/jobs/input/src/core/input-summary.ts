@@ -10,6 +10,7 @@ export const units: Readonly<Record<InputFormat, string>> = {
 
 /** Maximum length of the list of columns in a summary, in characters. */
 const columnCharsMax = 200;
+const remarksMax = 3;
 
 /** Describes how the files of an input were read, for example `rows of towns.csv (id, name, lat)`. */
 export class InputSummary {
@@ -22,6 +23,18 @@ export class InputSummary {
   /** The columns of the tables. Undefined if there is no table. */
   #columns: string | undefined;
   #hasOtherColumns = false;
+  #emptyLines = 0;
+  readonly #remarks: string[] = [];
+
+  /** Counts the empty lines between the values of a table with one column. Each can also be meant as an empty cell. */
+  addEmptyLines(count: number): void {
+    this.#emptyLines += count;
+  }
+
+  /** Adds a sentence about a row that is possibly not meant as an item. Only the first few are kept. */
+  addRemark(text: string): void {
+    if (this.#remarks.length < remarksMax) this.#remarks.push(text);
+  }
 
   addFile(name: string, format: InputFormat): void {
     this.files += 1;
@@ -52,6 +65,9 @@ export class InputSummary {
       number === undefined
         ? ''
         : `; they are text, because ${number} would change as a number (--format ndjson reads numbers)`;
-    return `${[...this.#units].join(' and ')} of ${source}${columns}${remark}`;
+    const empty = this.#emptyLines === 1 ? '1 empty line is' : `${this.#emptyLines} empty lines are`;
+    const skipped = this.#emptyLines === 0 ? [] : [`${empty} skipped (write "" for an empty item)`];
+    const main = `${[...this.#units].join(' and ')} of ${source}${columns}${remark}`;
+    return [main, ...skipped, ...this.#remarks].join('; ');
   }
 }

@@ -19,22 +19,32 @@ export interface Column<Kind> {
 export class Table<Kind> {
   /** True if all cells of some row are null. */
   hasBlankRow = false;
+  rowCount = 0;
   readonly #items = new Map<string, Set<Kind>>();
   readonly #results = new Map<string, Set<Kind>>();
   /** The fields of results that need a column, because they do not always repeat a field of the item. */
   readonly #own = new Set<string>();
+  #guardedItems = 0;
+  /** For each field of the results, the number of guarded cells. */
+  readonly #guardedResults = new Map<string, number>();
   #hasMore = false;
   #hasRowLists = false;
   #hasEmptyLists = false;
   #resultNames: string[] | undefined;
 
-  /** `classify` returns what a file format must know about a cell that is not null. */
-  constructor(private readonly classify: (json: string) => Kind) {}
+  /** `classify` returns what a file format must know about a cell that is not null. The table counts the cells that `isGuarded` accepts. */
+  constructor(
+    private readonly classify: (json: string, itemField?: string) => Kind,
+    private readonly isGuarded: (json: string) => boolean = () => false,
+  ) {}
 
   learn(pair: Pair): void {
     const item = toFields(pair.item, 'item');
     for (const [name, json] of item) this.#add(this.#items, name, json);
     const rows = listObjects(pair.result);
+    const count = rows?.length || 1;
+    this.rowCount += count;
+    for (const [name, json] of item) if (this.#items.has(name) && this.isGuarded(json)) this.#guardedItems += count;
     if (rows?.length === 0) this.#hasEmptyLists = true;
     else if (rows !== undefined) this.#hasRowLists = true;
     for (const row of rows ?? [pair.result]) this.#learnResult(item, toResultFields(row));
@@ -52,11 +62,19 @@ export class Table<Kind> {
     return Array.from(columns, ([name, kinds]) => ({ name, kinds }));
   }
 
-  /** Yields the cells of each row of a pair. A missing field is null. */
+  /** Returns the number of guarded cells, including the names of the columns. */
+  countGuarded(): number {
+    const names = this.listColumns().filter(({ name }) => this.isGuarded(JSON.stringify(name)));
+    const ofResults = this.#listResultNames().map((name) => this.#guardedResults.get(name) ?? 0);
+    return ofResults.reduce((sum, count) => sum + count, this.#guardedItems + names.length);
+  }
+
+  /** Yields the cells of each row of a pair. A missing field is null. An item keeps its row if its result is an empty list. */
   *listRows(pair: Pair): Generator<string[], void> {
     const item = toFields(pair.item, 'item');
     const first = Array.from(this.#items.keys(), (name) => item.get(name) ?? 'null');
-    for (const row of (this.#hasRowLists ? listObjects(pair.result) : undefined) ?? [pair.result]) {
+    const rows = (this.#hasRowLists ? listObjects(pair.result) : undefined) ?? [pair.result];
+    for (const row of rows.length === 0 && pair.item !== undefined ? ['{}'] : rows) {
       const result = toResultFields(row);
       const cells = [...first, ...this.#listResultNames().map((name) => result.get(name) ?? 'null')];
       yield this.#hasMore ? [...cells, this.#formatMore(item, result)] : cells;
@@ -67,14 +85,16 @@ export class Table<Kind> {
     this.hasBlankRow ||= isBlank(result) && isBlank(item);
     for (const [name, json] of result) {
       this.#add(this.#results, name, json);
-      if (this.#results.has(name) && item.get(name) !== json) this.#own.add(name);
+      if (!this.#results.has(name)) continue;
+      if (item.get(name) !== json) this.#own.add(name);
+      if (this.isGuarded(json)) this.#guardedResults.set(name, (this.#guardedResults.get(name) ?? 0) + 1);
     }
   }
 
   #add(columns: Map<string, Set<Kind>>, name: string, json: string): void {
     if (!columns.has(name) && this.#items.size + this.#results.size < columnsMax) columns.set(name, new Set());
     this.#hasMore ||= !columns.has(name);
-    if (json !== 'null') columns.get(name)?.add(this.classify(json));
+    if (json !== 'null') columns.get(name)?.add(this.classify(json, columns === this.#items ? name : undefined));
   }
 
   #listResultNames(): string[] {
