@@ -39,8 +39,7 @@ export class EventsRepository {
 
   /** Uses one transaction for each job. A transaction with the locks of several jobs could deadlock with a group commit. */
   async appendEvents({ events }: RequestOf<typeof appendEvents>): Promise<ReplyOf<typeof appendEvents>> {
-    for (const job of new Set(events.map(({ event }) => event.job))) {
-      const own = events.filter(({ event }) => event.job === job);
+    for (const [job, own] of Map.groupBy(events, ({ event }) => event.job)) {
       const insert = createEventInsert(
         job,
         own.map(({ event }) => event),

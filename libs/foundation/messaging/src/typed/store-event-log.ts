@@ -20,6 +20,8 @@ import { SharedSubscriptions, listen } from './subscriptions.js';
 const pollMs = 2_000;
 /** Time after which an append is sent again (ms). It is short, because a commit waits for the log lines of its attempt. */
 const appendTryMs = 1_000;
+/** The store needs a transaction for each job, and must reply within {@link appendTryMs}. */
+const jobsPerAppendMax = 50;
 /** Maximum number of events that wait for the store. Further events are rejected. */
 const waitingMax = 10_000;
 
@@ -121,8 +123,12 @@ export class StoreEventLog implements EventLog {
     this.#isSending = true;
     while (this.#waiting.length > 0) {
       let total = 0;
+      const jobs = new Set<JobId>();
       const end = this.#waiting.findIndex(
-        ({ bytes }, index) => ((total += bytes) > limits.pageBytesMax && index > 0) || index === eventsPerMessageMax,
+        ({ bytes, entry }, index) =>
+          ((total += bytes) > limits.pageBytesMax && index > 0) ||
+          index === eventsPerMessageMax ||
+          jobs.add(entry.event.job).size > jobsPerAppendMax,
       );
       const batch = this.#waiting.splice(0, end < 0 ? Infinity : end);
       // With `node`, the request always passes the broker, where other programs can listen to progress and logs.

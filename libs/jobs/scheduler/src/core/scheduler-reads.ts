@@ -12,6 +12,17 @@ import {
 
 /* Reads jobs from the store. A poll reads all unfinished jobs. Single jobs are read when their state is uncertain. */
 
+/** The polls read about this many jobs in each `pollMs`. So with a long backlog, they become rarer instead of taking all the time. */
+const polledJobsPerTick = 250;
+
+/** Counts an event `poll`, and returns whether it should start one. */
+export function isPollDue(scheduler: SchedulerState): boolean {
+  scheduler.pollTicks += 1;
+  if (scheduler.pollTicks * polledJobsPerTick < scheduler.assigner.jobs.size) return false;
+  scheduler.pollTicks = 0;
+  return true;
+}
+
 /** Starts a poll unless one is already running. */
 export function startPoll(scheduler: SchedulerState): SchedulerEffect[] {
   if (scheduler.polling !== undefined || scheduler.isResting) return [];

@@ -45,6 +45,8 @@ export interface SchedulerState {
   polling: Array<LoadedJob | JobId> | undefined;
   /** True while the current poll is paused because too many events are waiting in `queue`. */
   isPollPaused: boolean;
+  /** Number of events `poll` since the last one that was due. */
+  pollTicks: number;
   /** The jobs whose open parts are being read. `true` means that the job must be read again afterwards. */
   readonly loading: Map<JobId, boolean>;
   /** The last time at which the store may have been unavailable: the election, or a failed poll (monotonic clock). */

@@ -308,6 +308,12 @@ describe('a poll', () => {
     expect(harness.scheduler.assigner.jobs.allLoaded).toBe(true);
   });
 
+  it('becomes rarer with a long backlog', () => {
+    for (let index = 0; index < 600; index += 1)
+      stepScheduler(harness.scheduler, { kind: 'jobCreated', record: createJobRecord(`j${index}`, 1) }, harness.now);
+    expect([1, 2, 3].map(() => kinds(harness.do({ kind: 'poll' })))).toEqual([[], [], ['readJobs']]);
+  });
+
   it('does not read parts that are known, nor the parts of a job that is still being uploaded', () => {
     harness.do({ kind: 'jobCreated', record });
     harness.do({ kind: 'poll' });

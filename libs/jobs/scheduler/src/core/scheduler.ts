@@ -9,6 +9,7 @@ import { AssignerState } from './assigner/state.js';
 import { dividePlan, listJobsToSave } from './divide-plan.js';
 import {
   onJobRead,
+  isPollDue,
   onJobsRead,
   onPartsRead,
   startPoll,
@@ -43,6 +44,7 @@ export function createScheduler(
     saving: undefined,
     polling: undefined,
     isPollPaused: false,
+    pollTicks: 0,
     loading: new Map<JobId, boolean>(),
     isInterrupted: false,
     isResting: false,
@@ -70,7 +72,7 @@ function applyEvent(scheduler: SchedulerState, event: SchedulerEvent, now: numbe
       scheduler.trustedUntil = event.until;
       return [];
     case 'poll':
-      return startPoll(scheduler);
+      return isPollDue(scheduler) ? startPoll(scheduler) : [];
     case 'closed':
       scheduler.closed = true;
       scheduler.queue = [];

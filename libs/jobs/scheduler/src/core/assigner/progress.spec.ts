@@ -16,6 +16,17 @@ describe('collectProgress', () => {
     expect(collectProgress(cluster.state, at, cluster.now)).toMatchObject([{ committed: 16, etaMs: (84 * 10) / 2 }]);
   });
 
+  it('does not repeat the event of a job that still waits after a poll', () => {
+    const cluster = Scenario.withNode(2);
+    const records = [createJobRecord('runs', 100), createJobRecord('waits', 100)];
+    const collectAfterPoll = () => {
+      for (const record of records) cluster.load(record);
+      return collectProgress(cluster.state, at, cluster.now).map(({ job }) => job);
+    };
+    expect(collectAfterPoll()).toEqual(['runs', 'waits']);
+    expect(collectAfterPoll()).toEqual(['runs']);
+  });
+
   it('withdraws the estimate once, when an item has run for longer than the estimate and than 5 s', () => {
     const cluster = Scenario.withNode(2);
     const [attempt] = cluster.load(createJobRecord('j', 100)).attempts;

@@ -18,7 +18,7 @@ export function collectProgress(state: AssignerState, at: EpochMs, now: number):
     const { running, slots } = job.extension?.correctLoad(load) ?? load;
     const etaMs = job.progress.report(estimateLeftMs(job, slots));
     const { record, results } = job;
-    events.push({
+    const event: ProgressEvent = {
       event: 'progress',
       job: record.spec.job,
       at,
@@ -30,7 +30,8 @@ export function collectProgress(state: AssignerState, at: EpochMs, now: number):
       waiting: explainWaiting(state, job, context),
       ...(etaMs !== undefined && { etaMs }),
       ...listShares(job),
-    });
+    };
+    if (job.progress.isNews(running === 0 ? JSON.stringify({ ...event, at: 0 }) : undefined)) events.push(event);
   }
   return events;
 }

@@ -16,6 +16,7 @@ export class JobProgress {
   readonly slowAttempts = new RankedQueue<LiveAttempt>();
   /** The estimate in the last event (ms). */
   #etaMs: number | undefined;
+  #idleText: string | undefined;
 
   /** Records for how long the current item of an attempt has run. */
   recordItemTime(live: LiveAttempt, itemMs: number): void {
@@ -23,6 +24,16 @@ export class JobProgress {
     else if (live.itemMs > slowItemMs) this.slowAttempts.delete(live);
     live.itemMs = itemMs;
     this.isDue ||= disproves(live, this.#etaMs);
+  }
+
+  /**
+   * Returns false if a job in which nothing runs would repeat its last event, which thousands of waiting jobs would do after each poll.
+   * `idleText` is the content of the event of such a job.
+   */
+  isNews(idleText: string | undefined): boolean {
+    const isSame = idleText !== undefined && idleText === this.#idleText;
+    this.#idleText = idleText;
+    return !isSame;
   }
 
   /** Records an event. Returns the estimate, unless a slow item disproves it. */
