@@ -18,7 +18,11 @@ jest.mock('@das/authority', () => ({
 
 async function startAdmission(methods: object, DAS_LOOPBACK = 'false') {
   const clock = new FakeClock();
-  const store = { registerNode: jest.fn(), ...methods } as never;
+  const store = {
+    registerNode: jest.fn(),
+    changeAccountAlone: (change: () => unknown) => change(),
+    ...methods,
+  } as never;
   const bus = { publish: jest.fn(), onConnection: jest.fn() } as never;
   const settings = {
     DAS_LOOPBACK,
@@ -46,6 +50,27 @@ it('gives the name of a temporary node to a successor only after the old key is 
   expect(store.admitNode.mock.calls).toMatchObject([[{ isDryRun: true }]]);
   expect(await join()).toEqual({ role: 'worker' });
   expect(revoke.mock.lastCall?.[1]).toEqual(['old key of pod']);
+});
+
+it('revokes a key only while no other store changes the account of the broker', async () => {
+  const changes: (() => unknown)[] = [];
+  const { controller } = await startAdmission({
+    admitNode: async () => ({ role: 'worker' }),
+    retireNodes: async () => ({ keys: ['old key'] }),
+    changeAccountAlone: async (change: () => unknown) => changes.push(change),
+  });
+  const revoke = jest.mocked(revokeNatsKeys).mockClear();
+  const request = {
+    name: 'pod',
+    invitation: 'text',
+    permit: {},
+    clock: new FakeClock().now(),
+    version: softwareVersion,
+  };
+  await controller.issueCredential(request as never);
+  expect(revoke).not.toHaveBeenCalled();
+  await changes.at(-1)!();
+  expect(revoke.mock.lastCall?.[1]).toEqual(['old key']);
 });
 
 it('treats a node as removed if a restored backup lists its revoked key', async () => {

@@ -102,7 +102,8 @@ export class AdmissionService implements OnApplicationBootstrap, OnModuleDestroy
   async #addPermissions(): Promise<boolean> {
     const { addNatsPermissions, loadAuthority } = await import('@das/authority');
     const authority = await loadAuthority(this.settings.DAS_AUTHORITY!);
-    return addNatsPermissions(authority, readNatsOptions(this.settings, this.credential), this.clock.now());
+    const server = readNatsOptions(this.settings, this.credential);
+    return this.nodes.changeAccountAlone(() => addNatsPermissions(authority, server, this.clock.now()));
   }
 
   async admit(request: JoinRequest): Promise<ReplyOf<typeof issueCredential>> {
@@ -184,7 +185,7 @@ export class AdmissionService implements OnApplicationBootstrap, OnModuleDestroy
     const authority = await loadAuthority(this.settings.DAS_AUTHORITY!);
     await Promise.all([
       recordRevokedKeys(join(this.settings.DAS_HOME, 'nats'), forMs === undefined ? keys : []),
-      revokeNatsKeys(authority, keys, server, this.clock.now(), forMs),
+      this.nodes.changeAccountAlone(() => revokeNatsKeys(authority, keys, server, this.clock.now(), forMs)),
     ]);
     return true;
   }

@@ -44,6 +44,18 @@ interface ReportRow {
 export class NodesRepository {
   constructor(private readonly db: Database) {}
 
+  /**
+   * Runs a change of the broker's account while no other store runs one. Each change replaces the whole account, so it could otherwise undo
+   * a revocation. The change can run twice. @throws the errors of `change`; Fault STORE_UNAVAILABLE.
+   */
+  changeAccountAlone<T>(change: () => Promise<T>): Promise<T> {
+    return this.db.runTransaction(async (query) => {
+      await query(sql`select pg_advisory_xact_lock(hashtextextended('account of the broker', 0)),
+        set_config('idle_in_transaction_session_timeout', '1min', true)`);
+      return change();
+    });
+  }
+
   async findNode({ name }: RequestOf<typeof findNode>): Promise<ReplyOf<typeof findNode>> {
     return {
       node: await this.db.withEntityManager((entities) => readNode(entities, name)),
