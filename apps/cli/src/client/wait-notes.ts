@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { cpus } from 'node:os';
 import { type ClusterClient, callAfterSilence } from '@das/api-client';
+import type { Endpoint } from '@das/cluster-home';
 import {
   type HttpRequest,
   type JobView,
@@ -46,7 +47,9 @@ function readLoadPerCore(): number {
 }
 
 interface Wait {
-  readonly client: Pick<ClusterClient, 'clock' | 'current' | 'headers' | 'note' | 'request' | 'retryUntil'>;
+  readonly client: Pick<ClusterClient, 'clock' | 'current' | 'headers' | 'note' | 'request' | 'retryUntil'> & {
+    readonly endpoint?: Pick<Endpoint, 'home'>;
+  };
   /** The job that the command waits for. Undefined during a submission. */
   readonly job?: JobView;
   /** Aborts when the user has asked the command to end, which then must not outlast an outage. */
@@ -115,6 +118,8 @@ class WaitNotes {
 
   async #findReason(): Promise<Reason | undefined> {
     if (this.wait.hasAdvanced?.() === true) return undefined;
+    const disk = await this.#checkDisk();
+    if (disk !== undefined) return disk;
     const readiness = (await this.#ask(toHttpRequest(api.isReady.http, {}))) as ReplyOf<typeof api.isReady>;
     const [outage] = readiness.reasons;
     if (outage === undefined) return this.#explainJob();
@@ -123,6 +128,14 @@ class WaitNotes {
     const text = outages.get(code);
     // Any other problem concerns only this node, so the job may run on other nodes.
     return text === undefined ? this.#explainJob({ code, text: outage }) : { code, text };
+  }
+
+  /** A full disk stops the database and the leader, which would be the wrong things to repair. */
+  async #checkDisk(): Promise<Reason | undefined> {
+    const home = this.wait.client.endpoint?.home?.path;
+    if (home === undefined || (await (await import('@das/supervisor')).checkDiskSpace(home)) === undefined)
+      return undefined;
+    return { code: 'disk', text: `The disk of ${home} is full. Free some space on it; the jobs then continue.` };
   }
 
   async #explainJob(problem?: Reason): Promise<Reason | undefined> {

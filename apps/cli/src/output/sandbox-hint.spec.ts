@@ -1,8 +1,8 @@
 import type { JobView } from '@das/contracts';
 import { formatSandboxHint } from './sandbox-hint.js';
 
-const formatFor = (code: string, message: string): string =>
-  formatSandboxHint({ items: { failed: 1 }, failure: { code, message } } as JobView).join('\n');
+const formatFor = (code: string, message: string, more: object = { traceback: message }): string =>
+  formatSandboxHint({ items: { failed: 1 }, failure: { code, message, ...more } } as JobView).join('\n');
 
 describe('the hint for a failed sandbox job', () => {
   const missing = "ModuleNotFoundError: No module named 'numpy.linalg'";
@@ -13,6 +13,14 @@ describe('the hint for a failed sandbox job', () => {
 
   it('does not offer that file for a command, for which no node installs it', () =>
     expect(formatFor('COMMAND_FAILED', missing)).not.toContain('requirements.txt'));
+
+  it.each(["ENOENT: no such file or directory, open '/data/a'", "OSError: [Errno 30] Read-only file system: '/usr/a'"])(
+    'names --write for an absolute path: %s',
+    (message) => expect(formatFor('ITEM_RAISED', message)).toContain('--write FOLDER'),
+  );
+
+  it('is absent for a result that is too large', () =>
+    expect(formatFor('ITEM_RAISED', 'the result has 400000002 bytes', {})).toBe(''));
 
   it('names the options for files, environment variables and the network otherwise', () =>
     expect(formatFor('ITEM_RAISED', 'KeyError: 1')).toMatch(/--include FILE.*--env NAME.*--network/));

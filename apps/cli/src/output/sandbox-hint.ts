@@ -9,11 +9,15 @@ export function formatSandboxHint(job: JobView): string[] {
   if (failure === undefined || getMode(job) === 'workspace') return [];
   // If several items have failed, the hint of the cluster begins with their number, and may name no remedy.
   const hasRemedy = failure.hint !== undefined && job.items.failed <= 1;
-  if (hasRemedy || !codes.has(failure.code)) return [];
+  // Without a traceback, the code has returned, and its result was refused.
+  const hasReturned = failure.code === 'ITEM_RAISED' && failure.traceback === undefined;
+  if (hasRemedy || hasReturned || !codes.has(failure.code)) return [];
   return [`  hint: the job ran in a sandbox, which has only what you send: ${findRemedy(failure)}`];
 }
 
 function findRemedy({ code, message }: Failure): string {
+  if (/(?:ENOENT|EROFS|No such file or directory|Read-only file system)[^']{0,80}'\//.test(message))
+    return 'add --read FOLDER or --write FOLDER for a folder of the nodes, or --include FILE for a file of yours';
   // A module can be a package or a file of the user, and its package can have another name, such as Pillow for PIL.
   const module = /ModuleNotFoundError: No module named '(\w+)/.exec(message)?.[1];
   if (module === undefined || code.startsWith('COMMAND'))
