@@ -37,6 +37,7 @@ const nightlyCounts = {
   FUZZ_TREES: '60',
   FUZZ_SUBMISSIONS: '10000',
   ENDING_ROUNDS: '48',
+  BURST_JOBS: '3000',
   DAS_TEST_DEADLINE: '86400',
 };
 

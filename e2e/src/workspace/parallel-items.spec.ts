@@ -41,7 +41,8 @@ describe('no item is run as shell text', () => {
   const attacks = ['$(>ran)', '`>ran`', 'a[$(>ran)]', ';>ran;', '\n>ran\n', '{}', '{1}', '${HOME}', '-o', '::: ', '1'];
   const texts = fc.constantFrom(...attacks, ...Array.from(' \t\'"\\*?[]&~#!)}|/aü')).map((text) => Buffer.from(text));
   const bytes = fc.integer({ min: 2, max: 255 }).map((byte) => Buffer.of(byte));
-  let [hex, prelude] = ['', ''];
+  let hex = '';
+  let prelude = '';
   beforeAll(async () => {
     const drawn = await fc.sample(fc.array(fc.oneof(texts, bytes), { maxLength: 6 }), { numRuns: 24 });
     const items = drawn.map((pieces) => Buffer.concat(pieces));

@@ -17,6 +17,7 @@ import type { OpenPool } from './pool/caller.js';
 import type { Envelope } from './pool/job-format.js';
 import type { PoolSource } from './pool/worker-script.js';
 import type { ConnectOptions, PoolOptions } from './types.js';
+import { markUncertain } from './uncertain-submission.js';
 
 /** The list of nodes is read again after this time (ms), so that a client that runs for months knows the nodes that have joined. */
 const discoverMs = 30_000;
@@ -64,7 +65,7 @@ export class Connection extends ClusterClient {
    */
   async launch(launch: Launch, signal: AbortSignal): Promise<StartedJob> {
     const job = await this.submit({ body: toSandboxSubmission(launch), key: launch.key }, signal);
-    return toStartedJob(job, describeCode(launch.code, false));
+    return toStartedJob(job, describeCode(launch, false));
   }
 
   /** Returns the handle of a job, without a request. `launch` is known if this program has submitted the job. */
@@ -163,7 +164,7 @@ export class Connection extends ClusterClient {
     for (const watcher of this.#watchers) watcher.abort(reason);
   }
 
-  /** Creates one job, even if several nodes get the request. @throws ProblemError, NoClusterError. */
+  /** Creates one job, even if several nodes get the request. @throws ProblemError, NoClusterError; see {@link markUncertain}. */
   async submit({ body, key = createKey(), retryOf, headers }: JobRequest, signal: AbortSignal): Promise<JobView> {
     void this.discover();
     const options = { upload: body as FormData, headers: { ...headers, 'idempotency-key': key } };
@@ -171,10 +172,12 @@ export class Connection extends ClusterClient {
       retryOf === undefined
         ? this.call(api.submitJob, {}, { ...options, signal: late })
         : this.call(api.retryJob, { job: retryOf }, { ...options, signal: late });
-    return this.#repeatWhileKeyInUse(send, signal);
+    return this.#repeatWhileRefused(send, signal).catch((thrown: unknown) => {
+      throw markUncertain(thrown, key);
+    });
   }
 
-  async #repeatWhileKeyInUse(send: (signal: AbortSignal) => Promise<JobView>, signal: AbortSignal): Promise<JobView> {
+  async #repeatWhileRefused(send: (signal: AbortSignal) => Promise<JobView>, signal: AbortSignal): Promise<JobView> {
     // The request outlives the signal for a moment. Otherwise the caller could not cancel a job that is already created.
     const late = new AbortController();
     let cancel = (): void => undefined;
@@ -184,9 +187,11 @@ export class Connection extends ClusterClient {
     signal.throwIfAborted();
     signal.addEventListener('abort', abortLater);
     try {
-      for (let tries = 1; ; tries++) {
+      for (let keyTries = 0; ;) {
         const job = await send(late.signal).catch((thrown: unknown) => {
-          if (!hasCode(thrown, 'IDEMPOTENCY_KEY_IN_USE') || tries === keyTriesMax) throw thrown;
+          // A busy node makes progress, so the submission waits for as long as it takes.
+          if (hasCode(thrown, 'NODE_BUSY')) return late.signal.throwIfAborted();
+          if (!hasCode(thrown, 'IDEMPOTENCY_KEY_IN_USE') || ++keyTries === keyTriesMax) throw thrown;
         });
         if (job !== undefined) return job;
         await this.pause(1_000);

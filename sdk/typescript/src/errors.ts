@@ -1,4 +1,5 @@
 import type { Failure } from '@das/contracts';
+import { describeWithCauses } from './hints.js';
 import { createError, readThrown } from './pool/error-values.js';
 
 /** Code failed on a node. The message ends with the hint, because that is all that an uncaught error shows. */
@@ -10,8 +11,9 @@ abstract class RemoteError extends Error {
   /** What to do next. */
   readonly hint: string | undefined;
 
-  constructor(subject: string, { code, message, traceback, hint }: Failure, options?: ErrorOptions) {
-    super(`${subject}: ${message}${hint === undefined ? '' : `\nhint: ${hint}`}`, options);
+  constructor(subject: string, failure: Failure, options = toErrorOptions(failure)) {
+    const { code, traceback, hint } = failure;
+    super(`${subject}: ${describeWithCauses(failure)}${hint === undefined ? '' : `\nhint: ${hint}`}`, options);
     this.code = code;
     this.traceback = traceback;
     this.hint = hint;
@@ -28,7 +30,7 @@ export class ItemError extends RemoteError {
   constructor(
     readonly index: number,
     failure: Failure,
-    options = toErrorOptions(failure),
+    options?: ErrorOptions,
   ) {
     super(`item ${index + 1} failed`, failure, options);
   }
@@ -41,11 +43,19 @@ export class ItemError extends RemoteError {
   }
 }
 
-/** A job keeps only the text of an error, such as `TypeError: x is not a function`, and its stack. */
-function toErrorOptions({ code, message, traceback }: Failure): ErrorOptions {
-  const [, name, text = ''] = (code.endsWith('_RAISED') && /^([\w$.]+)(?:: (.*))?$/s.exec(message)) || [];
-  if (name === undefined) return {};
-  return { cause: Object.assign(createError(name), { name, message: text, stack: traceback ?? message }) };
+/** A job keeps the text of an error, such as `TypeError: x is not a function`, its stack, its code and its causes. */
+function toErrorOptions({ code, message, traceback, thrown = [] }: Failure): ErrorOptions {
+  if (!code.endsWith('_RAISED') || !errorText.test(message)) return {};
+  const [own, ...causes] = thrown;
+  const ofCause = causes.reduceRight<ErrorOptions>((options, cause) => ({ cause: reviveError(cause, options) }), {});
+  return { cause: Object.assign(reviveError({ ...own, message }, ofCause), { stack: traceback ?? message }) };
+}
+
+const errorText = /^([\w$.]+)(?:: (.*))?$/s;
+
+function reviveError({ message, code }: NonNullable<Failure['thrown']>[number], options: ErrorOptions): Error {
+  const [, name = 'Error', text = ''] = errorText.exec(message) ?? ['', undefined, message];
+  return Object.assign(createError(name), { name, message: text, stack: message }, code && { code }, options);
 }
 
 /** A call of a pool has no outcome, because its worker has crashed or has exceeded a limit. */

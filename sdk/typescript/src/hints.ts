@@ -7,18 +7,24 @@ export interface CodeFacts {
   readonly functionGets?: 'params' | 'arguments' | undefined;
   /** Set if a function or a module runs in a sandbox. */
   readonly isSandboxed?: boolean | undefined;
+  /** Set if that sandbox has the network. */
+  readonly hasNetwork?: boolean | undefined;
   /** Set if this program has submitted the job with `Pool.submit`. */
   readonly isPoolJob?: true;
 }
 
-const sandboxHints: ReadonlyArray<readonly [RegExp, string]> = [
-  [
-    /\b(ENETUNREACH|EAI_AGAIN|ENOTFOUND|ECONNREFUSED|fetch failed)\b/,
-    'which has no network without the option network: true, and whose localhost is the node that runs the code',
-  ],
+type SandboxHint = readonly [RegExp, string];
+
+const withoutNetwork: SandboxHint = [
+  /\b(ENETUNREACH|EAI_AGAIN|ENOTFOUND|ECONNREFUSED|fetch failed)\b/,
+  'which has no network without the option network: true, and whose localhost is the node that runs the code',
+];
+const withNetwork: SandboxHint = [/\bECONNREFUSED (127\.|::1\b)/, 'whose localhost is the node that runs the code'];
+
+const fileHints: readonly SandboxHint[] = [
   [
     /\b(ENOENT|Cannot find (module|package))\b/,
-    "which has only the files that the code imports by a fixed name. Add other files of the project with the option include: ['PATH'], and folders of the nodes with read: ['/PATH']",
+    "which has only the files that the code imports by a fixed name. Add other files of the project with the option include: ['PATH'], and folders of the nodes with read: ['/PATH'], or with write: ['/PATH'] to create files there",
   ],
   [
     /\b(EROFS|EACCES)\b/,
@@ -42,12 +48,13 @@ function wordAdvice(annotation: Annotation): string | undefined {
 export const nameOptions = (text: string, annotated: Annotated): string => reword(text, annotated, wordAdvice);
 
 /** Returns what to do about an error with this message, such as `ReferenceError: x is not defined`. */
-function findHint(message: string, { functionGets, isSandboxed }: CodeFacts): string | undefined {
+function findHint(message: string, { functionGets, isSandboxed, hasNetwork }: CodeFacts): string | undefined {
   const name = functionGets && /ReferenceError: (\S+) is not defined/.exec(message)?.[1];
   if (name !== undefined) return explainClosure(name, functionGets === 'params');
   // One pattern with `.*` between both parts would take minutes for a long hostile message.
   if (message.includes('Cannot find module') && /\.next\/(?:dev\/)?server\/assets\//.test(message))
     return "Turbopack copies the file of a new URL() without its imports. Pass the source instead, as in pathToFileURL(join(process.cwd(), 'workers/name.ts')), and set serverExternalPackages: ['@das-node/client'] in next.config.ts";
+  const sandboxHints = [hasNetwork === true ? withNetwork : withoutNetwork, ...fileHints];
   const limit = isSandboxed ? sandboxHints.find(([pattern]) => pattern.test(message))?.[1] : undefined;
   return limit && `the code runs in a sandbox, ${limit}`;
 }
@@ -63,11 +70,15 @@ function explainClosure(name: string, hasParams: boolean): string {
   );
 }
 
+/** Many logs show only the message of an error, and only the cause of `fetch failed` names the reason. */
+export const describeWithCauses = ({ message, thrown = [] }: Failure): string =>
+  [message, ...thrown.slice(1).map((cause) => cause.message)].join('\ncaused by: ');
+
 /** Adds the hint of {@link findHint} to the failure of a job or an item. */
 export function explainFailure(failure: Failure, facts: CodeFacts): Failure {
   if (failure.limit !== undefined)
     return { ...failure, message: failure.limit.excess, hint: `raise the option ${failure.limit.option}` };
-  const hint = findHint(failure.message, facts) ?? (failure.hint && nameOptions(failure.hint, failure));
+  const hint = findHint(describeWithCauses(failure), facts) ?? (failure.hint && nameOptions(failure.hint, failure));
   return { ...failure, message: nameOptions(failure.message, failure), hint };
 }
 

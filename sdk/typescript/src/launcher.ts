@@ -103,10 +103,11 @@ export const isText = (code: Launch['code']): code is Script =>
   typeof code !== 'function' && !isUrl(code) && !isGenerated(code);
 
 /** Returns what the hints for errors need to know. */
-export function describeCode(code: Launch['code'], isSandboxed: boolean): CodeFacts {
+export function describeCode({ code, options }: Pick<Launch, 'code' | 'options'>, isSandboxed: boolean): CodeFacts {
   if (isText(code)) return {};
-  if (typeof code === 'function') return { functionGets: 'params', isSandboxed };
-  return { functionGets: isGenerated(code) && code.source !== undefined ? 'arguments' : undefined, isSandboxed };
+  const sandbox = { isSandboxed, hasNetwork: options.network };
+  if (typeof code === 'function') return { functionGets: 'params', ...sandbox };
+  return { functionGets: isGenerated(code) && code.source !== undefined ? 'arguments' : undefined, ...sandbox };
 }
 
 /** Returns the body of a submission that needs no file of this machine. @throws TypeError if the code or an option needs Node.js. */

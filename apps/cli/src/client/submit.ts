@@ -122,7 +122,7 @@ class Sender {
   async #waitAfterRefusal(error: ProblemError): Promise<void> {
     const { client } = this;
     const { problem } = error;
-    const isUnavailable = problem.status === 503;
+    const isUnavailable = problem.status === 503 || problem.code === 'NODE_BUSY';
     // After an interrupted try, the key stays in use until the node detects the interruption.
     const isOwnKey = problem.code === 'IDEMPOTENCY_KEY_IN_USE' && (this.#lost ?? this.#refusedAt) !== undefined;
     if (!isUnavailable && !isOwnKey) throw error;
@@ -130,7 +130,8 @@ class Sender {
     this.#refusedAt ??= client.clock.monotonic();
     if (!this.input.canRepeat || client.clock.monotonic() - this.#refusedAt >= repeatMs) {
       const hint = [problem.hint, mayBeRunningHint].filter(Boolean).join('; ');
-      throw this.#isSent ? new ProblemError({ ...problem, hint }) : error;
+      const mayRun = problem.code === 'NODE_BUSY' ? this.#lost !== undefined : this.#isSent;
+      throw mayRun ? new ProblemError({ ...problem, hint }) : error;
     }
     if (isFirst && isUnavailable)
       client.note(`${problem.detail}; repeating the submission for up to ${repeatMs / 1000} s`);

@@ -35,7 +35,7 @@ export class ProblemFilter implements ExceptionFilter {
       return;
     }
     const problem = this.toProblem(thrown, request);
-    if (problem.status === 503 || problem.code === 'IDEMPOTENCY_KEY_IN_USE')
+    if (problem.status === 503 || ['IDEMPOTENCY_KEY_IN_USE', 'NODE_BUSY'].includes(problem.code))
       response.setHeader('Retry-After', String(apiLimits.retryAfterS));
     if (thrown instanceof LockHeldFault) response.setHeader('Retry-After', String(thrown.retryAfterS));
     if (problem.status === 401) response.setHeader('WWW-Authenticate', 'Bearer');

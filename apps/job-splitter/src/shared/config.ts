@@ -78,6 +78,10 @@ export const apiLimits = {
   /** Maximum number of nodes that are checked for a virtual environment at the same time. Each check may start an interpreter. */
   venvNodesAtOnce: 4,
   inspectedScriptsMax: 256,
+  /** Maximum number of scripts that are parsed for this node at the same time. Each parse can start a process. */
+  parsesMax: 4,
+  /** Maximum number of submissions of one user that this node handles at the same time. Further ones get NODE_BUSY. */
+  submissionsMax: 256,
   /** While a request waits for the end of a job, it first polls the store after this time, because the message `store.job-ended` can be lost. */
   endPollMs: 500,
   /** A follower reads results at this interval, because their announcements can be lost. It is also the interval of its keep-alives. */

@@ -4,6 +4,7 @@ import type { JobId } from '@das/kernel';
 import { NEW_ID, beginJobTrace, withSpan } from '@das/platform';
 import type { Caller } from '../shared/caller.js';
 import { MetricsService } from '../shared/metrics.service.js';
+import { Admission } from './admission.js';
 import { InputReaderService } from './input-reader.service.js';
 import { InputStorerService } from './input-storer.service.js';
 import { SpecBuilderService } from './spec-builder.service.js';
@@ -16,6 +17,8 @@ import type { SubmitOptions } from './submit-options.js';
  */
 @Injectable()
 export class SubmitterService {
+  readonly #admission = new Admission();
+
   constructor(
     @Inject(NEW_ID) private readonly createId: () => string,
     private readonly validator: SubmissionValidatorService,
@@ -45,7 +48,9 @@ export class SubmitterService {
     const client = isTraceparent(options.traceparent) ? options.traceparent : undefined;
     const traceparent = beginJobTrace(options.job, client);
     const span = { traceparent, attributes: { 'das.job': options.job } };
-    return withSpan('job.submit', span, () => this.accept(value, { ...options, traceparent }));
+    return this.#admission.run(options.caller.user, () =>
+      withSpan('job.submit', span, () => this.accept(value, { ...options, traceparent })),
+    );
   }
 
   private async accept(value: unknown, options: SubmitOptions): Promise<JobRecord> {

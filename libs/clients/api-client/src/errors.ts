@@ -4,6 +4,8 @@ import { getErrorMessage } from '@das/kernel';
 /** The cluster rejected the request. docs/reference/errors.md describes the error codes, and the state after each error. */
 export class ProblemError extends Error {
   readonly status: number;
+  /** Set if the request has submitted a job that may exist. A repeat with this key creates no second job. */
+  declare readonly idempotencyKey?: string;
 
   constructor(readonly problem: Problem) {
     super(problem.detail);
@@ -21,6 +23,9 @@ export const hasCode = (thrown: unknown, code: Problem['code']): thrown is Probl
  * arrived.
  */
 export class NoClusterError extends Error {
+  /** Set if the request has submitted a job that may exist. A repeat with this key creates no second job. */
+  declare readonly idempotencyKey?: string;
+
   constructor(
     message: string,
     readonly details: { readonly hint?: string } = {},

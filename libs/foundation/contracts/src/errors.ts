@@ -46,6 +46,7 @@ export const errorCodes = {
   WORKSPACE_KEY_MISSING: { status: 403, retryable: false, title: 'Only the submitter has the key of this job' },
   SCOPE_MISSING: { status: 403, retryable: false, title: 'The token does not permit this' },
   TOO_MANY_REQUESTS: { status: 429, retryable: false, title: 'Too many failed logins from this address' },
+  NODE_BUSY: { status: 429, retryable: true, title: 'The node handles too many submissions of this user' },
   TOKEN_NOT_FOUND: { status: 404, retryable: false, title: 'Token not found' },
   NOT_FOUND: { status: 404, retryable: false, title: 'Not found' },
   JOB_NOT_FOUND: { status: 404, retryable: false, title: 'Job not found' },

@@ -231,6 +231,11 @@ export const failureSchema = z.object({
     .describe(
       'for a command: the last 20 lines of its standard error, or of its output if the standard error is empty',
     ),
+  thrown: z
+    .array(z.object({ message: z.string().max(limits.causeChars), code: z.string().max(80).optional() }))
+    .max(limits.thrownErrorsMax)
+    .optional()
+    .describe('for JavaScript: the error and the chain of its causes, if it has a `code` or a `cause`'),
   hint: z.string().max(1_000).optional(),
   limit: z
     .object({

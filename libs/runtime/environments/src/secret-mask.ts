@@ -53,7 +53,11 @@ export class SecretMask {
       const text = failure[key];
       return text === undefined ? [] : [[key, this.hideInText(text)] as const];
     });
-    return { ...failure, ...Object.fromEntries(texts) };
+    const thrown = failure.thrown?.map(({ message, code }) => ({
+      message: this.hideInText(message),
+      code: code && this.hideInText(code),
+    }));
+    return { ...failure, ...Object.fromEntries(texts), ...(thrown && { thrown }) };
   }
 
   /** Hides the secrets in a complete text, also where the text was cut in the middle of a secret. */

@@ -8,6 +8,8 @@ export const messageChars = 2_000;
 const tracebackChars = 7_800;
 export const itemChars = 200;
 const causesMax = 3;
+const causeChars = 290;
+const aggregatedMax = 8;
 /** The script calls the module `waits`, so the frames below it still belong to the script. */
 const ours = /[( ]das:(?!waits:)/;
 const internal = /[( ](node|das):/;
@@ -39,10 +41,31 @@ function formatMessage(thrown) {
     if (thrown instanceof ExitRequest) return thrown.message;
     if (!(thrown instanceof Error) && !isError(thrown)) return `threw ${inspect(thrown, { depth: 2 })}`;
     const name = nameOf(thrown);
-    return thrown.message ? `${name}: ${thrown.message}` : name;
+    const message = thrown.message || listAggregated(thrown).join('; ');
+    return message ? `${name}: ${message}` : name;
   } catch {
     return '(its message cannot be read)';
   }
+}
+
+/** The `AggregateError` of a connection to a name with several addresses has no message of its own. */
+const listAggregated = ({ errors }) =>
+  Array.isArray(errors)
+    ? errors
+        .slice(0, aggregatedMax)
+        .filter(isError)
+        .map(({ message }) => message)
+    : [];
+
+/** Returns the message and the code of an error and of its causes. */
+function listChain(thrown, depth = 0) {
+  const { code, cause } = Object(thrown);
+  const hasCode = typeof code === 'string' || typeof code === 'number';
+  const own = {
+    message: scrub(short(formatMessage(thrown), causeChars)),
+    ...(hasCode && { code: scrub(String(code).slice(0, 80)) }),
+  };
+  return cause === undefined || depth === causesMax ? [own] : [own, ...listChain(cause, depth + 1)];
 }
 
 /** Returns whether a value is an error. Unlike `instanceof`, it also recognizes errors that were created in another context of V8. */
@@ -94,6 +117,8 @@ export function describe(thrown, sources, message) {
   let hint;
   try {
     traceback = message === undefined ? tracebackOf(thrown, sources) : undefined;
+    const chain = message === undefined && isError(thrown) && !(thrown instanceof ExitRequest) ? listChain(thrown) : [];
+    if (chain.length > 1 || chain[0]?.code !== undefined) failure.thrown = chain;
     hint = hintOf(thrown);
     if (exhaustionCodes.has(thrown?.code)) failure.isExhausted = true;
   } catch {

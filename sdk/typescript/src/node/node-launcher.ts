@@ -1,6 +1,7 @@
 import { askDas } from '@das/cluster-home';
 import { type Hosts, type Annotation, api, hasAnnotation } from '@das/contracts';
 import type { Connection } from '../connection.js';
+import { LaunchQueue } from '../launch-queue.js';
 import { type Launch, type StartedJob, describeCode, isGenerated, isText, toStartedJob } from '../launcher.js';
 import { needsSandboxMessage } from '../pool/pool-jobs.js';
 import { readTraceHeaders } from '../pool/tracing.js';
@@ -24,6 +25,7 @@ export class NodeLauncher {
   readonly #warnings: Warnings;
   readonly #workspaceJobs: WorkspaceJobs;
   readonly #sandboxJobs: SandboxJobs;
+  readonly #queue = new LaunchQueue();
   #hosts: { readonly slots: Hosts | undefined; readonly atMs: number } | undefined;
 
   constructor(
@@ -75,7 +77,9 @@ export class NodeLauncher {
   async launch(launch: Launch, processContext: ProcessContext, signal: AbortSignal): Promise<StartedJob> {
     const parent = findParentJob(processContext.variables);
     const options = { ...launch.options, ...parent.options };
-    const job = await this.#start({ ...launch, options }, processContext, signal);
+    const start = (): Promise<StartedJob> => this.#start({ ...launch, options }, processContext, signal);
+    // The calls of a pool must not wait behind a burst of jobs.
+    const job = await (launch.lifetime === 'session' ? start() : this.#queue.run(start, signal));
     return { ...job, hasFormerParent: parent.hasChanged };
   }
 
@@ -97,7 +101,7 @@ export class NodeLauncher {
     const isSandboxed = await this.#needsSandbox(launch, readDefaults);
     if (isGenerated(launch.code)) launch.options = adaptToPool(launch, isSandboxed);
     const job = isSandboxed
-      ? toStartedJob(await this.#sandboxJobs.submit(launch, packing, submit, signal), describeCode(launch.code, true))
+      ? toStartedJob(await this.#sandboxJobs.submit(launch, packing, submit, signal), describeCode(launch, true))
       : await this.#workspaceJobs.start(launch, processContext, submit, readDefaults);
     if (launch.lifetime === 'detached') return job;
     // A text can come from a stranger, whose output does not belong into the log of this program.

@@ -72,10 +72,10 @@ export class WorkspaceJobs {
       // An idempotency key can return an earlier job, which has its own manifest.
       const isEarlier = workspace !== toWorkspaceId(key);
       await writer.ask(isEarlier ? { action: 'remove', key } : { action: 'bind', key, job: id });
-      if (isEarlier) return toStartedJob({ id }, describeCode(launch.code, false));
+      if (isEarlier) return toStartedJob({ id }, describeCode(launch, false));
       // A manifest that remains is erased by a later submission of this user.
       const finish = async () => void (await succeeds(writer.ask({ action: endings[launch.lifetime], key })));
-      return { id, facts: describeCode(launch.code, false), headers, grant, finish };
+      return { id, facts: describeCode(launch, false), headers, grant, finish };
     } catch (thrown) {
       await succeeds(writer.ask({ action: 'remove', key }));
       throw hasCode(thrown, 'WORKSPACE_UNAVAILABLE') ? new WorkspaceError(thrown.problem.detail) : thrown;

@@ -5,7 +5,7 @@
 import type { JobView } from '@das/contracts';
 import type { StoredValue } from './wire.js';
 
-/** The option `context` of a job that calls the function `name` for each item. A job with an idempotency key also names its `pool`. */
+/** The option `context` of a job that calls the function `name` of a `pool` for each item. */
 export type JobContext = { readonly poolJob: { readonly name: string; readonly pool?: string } };
 
 /** Stands for an item or a result that is not plain JSON. */

@@ -27,7 +27,10 @@ const optionNames: Readonly<Record<keyof PoolSubmitOptions, true>> = {
   signal: true,
 };
 
-/** A deployment changes the code and the variables, but a repeated key must still find its job. The context names the pool and the function. */
+/**
+ * A deployment changes the code and the variables, but a repeated key must still find its job. The context names the pool and the
+ * function. A submission without a key has a random one, which its error can reveal.
+ */
 const sameInput = { idempotencyScope: 'input' } as const;
 
 export const needsSandboxMessage =
@@ -76,12 +79,12 @@ export class PoolJobs implements Submitter {
     const callerContext = captureContext();
     const encoded = await readItems(items, encodeItem, signal);
     const { lines, objects } = await storeItems(encoded, (bytes) => storeObject(connection, bytes, signal));
-    const context: JobContext = { poolJob: { name, ...(key && { pool: this.identity }) } };
+    const context: JobContext = { poolJob: { name, pool: this.identity } };
     const options = {
       ...omitUndefined({ ...given, callerContext }),
       context,
       ...(objects.length > 0 && { objects }),
-      ...(key && sameInput),
+      ...sameInput,
     };
     const started = await abandonIfAborted(connection, await this.launch({ options, lines, key }, signal), key, signal);
     await started.finish();

@@ -70,13 +70,14 @@ function addFileName({ input }: PartContext, failure: ItemFailure): ItemFailure 
 const shortChars = 300;
 
 function shorten(failure: ItemFailure): ItemFailure {
-  const cut = (text: string): string => [...text].slice(0, shortChars).join('');
-  const { message, hint, itemText, traceback } = failure;
+  const cut = (text: string, chars = shortChars): string => [...text].slice(0, chars).join('');
+  const { message, hint, itemText, traceback, thrown } = failure;
   return {
     ...failure,
     message: cut(message),
     ...(hint !== undefined && { hint: cut(hint) }),
     ...(itemText !== undefined && { itemText: cut(itemText) }),
     ...(traceback !== undefined && traceback.length > 3 * shortChars && { traceback: undefined }),
+    ...(thrown !== undefined && { thrown: thrown.map(({ message, code }) => ({ message: cut(message, 80), code })) }),
   };
 }

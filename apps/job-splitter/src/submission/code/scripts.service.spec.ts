@@ -192,3 +192,40 @@ it.each([
   );
   expect(awaited).toEqual([expected]);
 });
+
+describe('simultaneous submissions', () => {
+  function createService() {
+    const replies: (() => void)[] = [];
+    const request = () => new Promise((resolve) => replies.push(() => resolve({ body: { functions } })));
+    const service = new ScriptsService(
+      parseNodeId('node-1'),
+      new FakeClock(),
+      { request } as never,
+      {} as never,
+      {} as never,
+    );
+    const inspect = (text: string) =>
+      service.inspect({ code: { language: 'python', filename: 'job.py', text }, params: {}, input: { range: [0, 1] } });
+    return { replies, inspect };
+  }
+
+  it('of the same new script wait for one parse', async () => {
+    const { replies, inspect } = createService();
+    const all = Promise.all(Array.from({ length: 20 }, () => inspect('same')));
+    await flushPromises();
+    expect(replies).toHaveLength(1);
+    replies[0]!();
+    expect(await all).toMatchObject(Array.from({ length: 20 }, () => ({ functions })));
+  });
+
+  it('of different scripts start only a few parses at once', async () => {
+    const { replies, inspect } = createService();
+    const all = Promise.all(Array.from({ length: 20 }, (_, index) => inspect(`script ${index}`)));
+    for (let done = 0; done < 20; done += 1) {
+      await flushPromises();
+      expect(replies).toHaveLength(Math.min(20, done + apiLimits.parsesMax));
+      replies[done]!();
+    }
+    expect(await all).toHaveLength(20);
+  });
+});

@@ -17,6 +17,7 @@ import {
 import { type FieldUse, findWordFields } from '@das/contracts/parallel';
 import { type Clock, type NodeId, getErrorMessage } from '@das/kernel';
 import { LRUCache } from 'lru-cache';
+import pLimit from 'p-limit';
 import { NODE_ID, CLOCK, BUS, LOGGER, type Logger } from '@das/platform';
 import type { ServiceBus } from '@das/messaging';
 import { NodesService } from '../../cluster/nodes.service.js';
@@ -28,6 +29,7 @@ import type { CheckedSubmission } from '../checked-submission.js';
 
 type Request = RequestOf<typeof inspectScript>;
 type Reply = ReplyOf<typeof inspectScript>;
+type Parsed = { readonly reply: Reply; readonly isPrivate: boolean };
 type Readers = Parameters<NodesService['listCodeReaders']>[0];
 
 /** The properties of a script without syntax errors. */
@@ -49,6 +51,10 @@ interface Inspected {
 @Injectable()
 export class ScriptsService {
   readonly #known = new LRUCache<string, Inspected>({ max: apiLimits.inspectedScriptsMax });
+  /** Simultaneous submissions of the same new code wait for one parse. */
+  readonly #parsing = new Map<string, Promise<Parsed>>();
+  readonly #parses = pLimit(apiLimits.parsesMax);
+
   constructor(
     @Inject(NODE_ID) private readonly node: NodeId,
     @Inject(CLOCK) private readonly clock: Clock,
@@ -92,7 +98,12 @@ export class ScriptsService {
       entry,
       submittedFrom: submission.workspace?.id,
     };
-    const { reply, isPrivate } = await this.parseFor(workspace?.id, { ...source, venv, python }, { placement, hosts });
+    const key = `${digest} ${source.submittedFrom}`;
+    const { reply, isPrivate } = await this.#parsing.getOrInsertComputed(key, () =>
+      this.parseFor(workspace?.id, { ...source, venv, python }, { placement, hosts }).finally(() =>
+        this.#parsing.delete(key),
+      ),
+    );
     const found = { entry: reply.entry ?? filename, language: reply.language ?? language ?? defaultLanguage };
     if (reply.fault !== undefined) throw createSyntaxFault(found, bundle !== undefined, reply.fault);
     if (reply.functions === undefined)
@@ -107,11 +118,7 @@ export class ScriptsService {
    * Parses a script with the interpreter of a node. If that fails for a workspace job, tries the interpreter of the submitter, which may
    * know newer syntax. It is the second choice, because it must start first, and its reply `isPrivate` to this workspace.
    */
-  private async parseFor(
-    workspace: string | undefined,
-    request: Request,
-    readers: Readers,
-  ): Promise<{ reply: Reply; isPrivate: boolean }> {
+  private async parseFor(workspace: string | undefined, request: Request, readers: Readers): Promise<Parsed> {
     const first = this.parse(request, readers);
     const parsed = await first.catch(() => undefined);
     if (workspace !== undefined && !isComplete(parsed ?? {}, request.codeText)) {
@@ -124,7 +131,14 @@ export class ScriptsService {
   }
 
   /** Returns the functions of a script, or its first syntax error. @throws Fault SERVICE_UNAVAILABLE if no executor replies. */
-  async parse(request: Request, readers: Readers): Promise<Reply> {
+  parse(request: Request, readers: Readers): Promise<Reply> {
+    // A virtual environment can be slow to open, so the executors have their own queue for these.
+    return request.venv === undefined
+      ? this.#parses(() => this.askNodes(request, readers))
+      : this.askNodes(request, readers);
+  }
+
+  private async askNodes(request: Request, readers: Readers): Promise<Reply> {
     try {
       return await this.askOwnNode(request, readers);
     } catch (error) {

@@ -97,6 +97,9 @@ export const limits = {
   /** Without a local node, a conflict fails an item from this attempt on. A file that always changes must not keep a job running. */
   conflictAttemptsMax: 5,
   tracebackChars: 8_000,
+  /** The error of a script and its causes, of which a failure keeps the message and the code. */
+  thrownErrorsMax: 4,
+  causeChars: 300,
   /** Maximum number of items that a worker runs at the same time. The failures of all of them must fit into one commit. */
   itemsPerSlotMax: 200,
   concurrencyMax: 100_000,

@@ -321,17 +321,17 @@ const inheritRepeat = (part: StoredPart, own: StoredPart['repeat'], repeat = own
   repeat && { repeat };
 
 /**
- * The client of an open job throws the error in its program, so it also gets the traceback and the exceeded limit. People read the lines
- * of other jobs, so these have only the annotations with which a client names its options.
+ * A program that reads the line throws the error again, so an exception keeps its stack and its causes. The client of an open job gets all
+ * details. People read the lines of other jobs, so these have only the annotations with which a client names its options.
  */
 function toErrorLine(
   { openInput }: JobFacts,
-  { item, code, message, output, traceback, limit, annotations, pieces }: ItemFailure,
+  { item, code, message, output, traceback, thrown, limit, annotations, pieces }: ItemFailure,
 ): ErrorLine {
   const options = annotations?.filter((one) => one.code === 'option') ?? [];
   const details = openInput
     ? { traceback, limit, annotations, pieces }
     : options.length > 0 && { annotations: options };
-  const error = { code, message, item, output, ...details };
+  const error = { code, message, item, output, ...(code === 'ITEM_RAISED' && { traceback, thrown }), ...details };
   return { item, text: `${JSON.stringify({ $error: error })}\n` };
 }

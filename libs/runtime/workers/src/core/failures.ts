@@ -41,6 +41,7 @@ export interface ScriptFailure {
   readonly code?: ScriptFailureCode | undefined;
   readonly message: string;
   readonly traceback?: string | undefined;
+  readonly thrown?: Failure['thrown'];
   readonly hint?: string | undefined;
   readonly itemText?: string | undefined;
   readonly limit?: Failure['limit'];
@@ -174,10 +175,14 @@ export const createScriptFailure = (failure: ScriptFailure): Failure => withCode
 /** Returns the failure of a script that cannot be imported. The import would fail on every node. */
 export const createImportFailure = (failure: ScriptFailure): Failure => withCode('SCRIPT_IMPORT', failure);
 
-const withCode = (otherwise: string, { code, message, traceback, hint, itemText, limit }: ScriptFailure): Failure => ({
+const withCode = (
+  otherwise: string,
+  { code, message, traceback, thrown, hint, itemText, limit }: ScriptFailure,
+): Failure => ({
   code: code ?? otherwise,
   message,
   ...(traceback === undefined ? {} : { traceback }),
+  ...(thrown === undefined ? {} : { thrown }),
   ...(hint === undefined ? {} : { hint }),
   ...(itemText === undefined ? {} : { itemText }),
   ...(limit === undefined ? {} : { limit }),

@@ -24,6 +24,10 @@ const scriptFailureSchema = z.object({
   code: z.enum(scriptFailureCodes).optional(),
   message: text(limits.messageChars),
   traceback: text(limits.tracebackChars).optional(),
+  thrown: z
+    .array(z.object({ message: text(limits.causeChars), code: text(80).optional() }))
+    .max(limits.thrownErrorsMax)
+    .optional(),
   hint: text(1_000).optional(),
   itemText: text(1_000).optional(),
   unexplained: z.boolean().optional(),

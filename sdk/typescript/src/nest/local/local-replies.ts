@@ -1,6 +1,6 @@
 /* The replies of a cluster, imitated for the jobs that run in the process of a test. */
 import { ProblemError } from '@das/api-client';
-import { type ErrorCode, type Failure, type JobView, errorCodes } from '@das/contracts';
+import { type ErrorCode, type Failure, type JobView, errorCodes, limits } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import { isError } from '../../pool/error-values.js';
 
@@ -16,8 +16,24 @@ export const localFields = {
 export const createProblem = (code: ErrorCode, detail: string): ProblemError =>
   new ProblemError({ ...errorCodes[code], type: `urn:das-node:error:${code}`, code, detail });
 
-/** As in the cluster, only the text of the error remains. */
+/** As in the cluster, only the text, the code and the causes of the error remain. */
 export function describeFailure(thrown: unknown, item: number): Failure {
   if (!isError(thrown)) return { code: 'ITEM_RAISED', message: getErrorMessage(thrown), item };
-  return { code: 'ITEM_RAISED', message: `${thrown.name}: ${thrown.message}`, traceback: thrown.stack, item };
+  return {
+    code: 'ITEM_RAISED',
+    message: `${thrown.name}: ${thrown.message}`,
+    traceback: thrown.stack,
+    thrown: listChain(thrown),
+    item,
+  };
+}
+
+function listChain(
+  error: Error & { code?: unknown },
+  left: number = limits.thrownErrorsMax,
+): NonNullable<Failure['thrown']> {
+  const { name, message, code, cause } = error;
+  const hasCode = typeof code === 'string' || typeof code === 'number';
+  const own = { message: `${name}: ${message}`, ...(hasCode && { code: String(code) }) };
+  return isError(cause) && left > 1 ? [own, ...listChain(cause, left - 1)] : [own];
 }

@@ -263,7 +263,7 @@ def _close_all(idle: dict[str, list[HTTPConnection]]) -> None:
 
 
 def _is_retryable(error: Refused) -> bool:
-    return error.problem['status'] in RETRYABLE_STATUSES or error.code == 'IDEMPOTENCY_KEY_IN_USE'
+    return error.problem['status'] in RETRYABLE_STATUSES or error.code in ('IDEMPOTENCY_KEY_IN_USE', 'NODE_BUSY')
 
 
 def _parse_problem(status: int, body: bytes) -> Refused:

@@ -16,7 +16,7 @@ from urllib.parse import quote
 from das_node._client.api.connection import Connection
 from das_node._client.api.models import JobView
 from das_node._transfer.bundle import Bundle
-from das_node.errors import Refused
+from das_node.errors import NotReachable, Refused
 
 from .manifests import Manifest
 from .parent import find_parent
@@ -31,6 +31,7 @@ ARCHIVE_SIGNATURES = (b'PK\x03\x04', b'PK\x05\x06', b'\x1f\x8b')
 PATH_CHARS_MAX = 4_096
 # A larger collection is data, and searching it would slow down each call.
 ELEMENTS_MAX = 1_000
+MAY_EXIST = 'the job may exist, so look for it with `das jobs` before you submit it again'
 
 
 class Accepted(NamedTuple):
@@ -55,7 +56,11 @@ def submit_job(
         file = f'; filename="{escaped}"' if filename else ''
         body += [f'--{key}\r\nContent-Disposition: form-data; name="{name}"{file}\r\n\r\n'.encode(), *content, b'\r\n']
     headers = {**headers, 'Content-Type': f'multipart/form-data; boundary={key}', 'Idempotency-Key': key}
-    view: JobView = json.loads(connection.request('POST', '/v1/jobs', [*body, f'--{key}--\r\n'.encode()], headers))
+    try:
+        view: JobView = json.loads(connection.request('POST', '/v1/jobs', [*body, f'--{key}--\r\n'.encode()], headers))
+    except NotReachable as error:
+        error.hint = '; '.join(filter(None, [error.hint, MAY_EXIST]))
+        raise
     return view
 
 
