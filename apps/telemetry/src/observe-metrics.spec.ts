@@ -44,6 +44,9 @@ it('stops exporting a gauge that has no sample any more, and still exports an un
   observeMetrics(meter, async () => nodes.map((node) => ({ metric: metrics.slots, attributes: { node }, value: 3 })));
   await until(() => print.mock.calls.length > 0);
   nodes = ['a'];
+  print.mockClear();
+  // The first of these exports may have read its samples before the change.
+  await until(() => print.mock.calls.length > 1);
   await shutdown();
   expect(print.mock.lastCall).toMatchObject([{ dataPoints: [{ attributes: { node: 'a' }, value: 3 }] }, {}]);
 });

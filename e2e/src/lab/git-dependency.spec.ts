@@ -20,7 +20,8 @@ it(
     const home = createTestFolder();
     writeFileSync(join(project, 'package.json'), '{}');
     const install = `chmod 755 . && npm install --prefer-offline "git+file://$0#$(git -C "$0" rev-parse HEAD)"`;
-    const env = { ...process.env, NODE_ENV: undefined, NODE_OPTIONS: undefined };
+    // The tools of the build leave a cache in the temporary folder.
+    const env = { ...process.env, NODE_ENV: undefined, NODE_OPTIONS: undefined, TMPDIR: createTestFolder() };
     expect(await startProcess(['sh', '-c', install, repository], project, env).ended).toMatchObject({ code: 0 });
     chownSync(home, 65_534, 65_534);
     const das = join(project, 'node_modules/.bin/das');
