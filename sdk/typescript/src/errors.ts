@@ -83,7 +83,7 @@ export class JobError extends RemoteError {
   constructor(
     readonly job: string,
     readonly state: 'failed' | 'cancelled' | 'paused',
-    failure: Failure = { code: 'JOB_CANCELLED', message: 'cancelled by its owner' },
+    failure: Failure = { code: 'JOB_CANCELLED', message: 'no reason was given' },
   ) {
     super(`job ${job} ${{ failed: 'failed', cancelled: 'was cancelled', paused: 'is paused' }[state]}`, failure);
   }

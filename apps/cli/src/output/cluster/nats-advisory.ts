@@ -4,7 +4,7 @@ import { readNatsInfo } from '@das/embedded-servers';
 import { isLoopback } from './command-lines.js';
 
 /** Compares two versions, such as 2.9.10 and 2.14.2. */
-export const isBefore = (version: string, other: string): boolean =>
+const isBefore = (version: string, other: string): boolean =>
   version.localeCompare(other, 'en', { numeric: true }) < 0;
 
 /**
