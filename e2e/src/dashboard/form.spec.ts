@@ -13,7 +13,7 @@ const folder = createTestFolder();
 let version = 0;
 
 /** Writes a file with a new time of modification. */
-function save(name: string, text: string): string {
+function save(name: string, text: string | Buffer): string {
   const path = join(folder, name);
   writeFileSync(path, text);
   version += 1;
@@ -83,6 +83,27 @@ it('has a field for each flag that a hint names, and uses a format for only one 
   await page.getByLabel('--format').selectOption('csv');
   await enterLines(page, 'x;y\nz;w');
   expect(await run(page)).toBe('"x;y"\n"z;w"');
+});
+
+it('reads a table from Excel, says what it skips, and reads its own workbook', async () => {
+  const { page } = await visit('/submit');
+  await typeScript(page, 'def map(row): return "got " + row["price"]');
+  await click(page, 'Files');
+  await choose(page, 'Choose files', save('e.csv', Buffer.from('Prices\r\nprice\r\n\r\n5 \x80\r\n', 'latin1')));
+  await page.getByLabel('--encoding').fill('windows-1252');
+  await page.getByLabel('--skip-rows').fill('1');
+  expect(await run(page)).toBe('"got 5 €"');
+  await page.getByText('1 empty line is skipped').waitFor();
+  await page.goto(`${page.url()}/results`);
+  const download = page.waitForEvent('download');
+  await page.getByRole('link', { name: 'Excel' }).click();
+  const workbook = join(folder, 'e.xlsx');
+  await (await download).saveAs(workbook);
+  await page.getByRole('link', { name: 'Jobs', exact: true }).click();
+  await page.getByRole('link', { name: 'Submit a job' }).click();
+  await choose(page, 'Choose files', workbook);
+  await page.getByLabel('--sheet').fill('Results');
+  expect(await run(page)).toBe('"got 5 €"');
 });
 
 it('does not send a renamed parameter, even before the form has checked the script', async () => {

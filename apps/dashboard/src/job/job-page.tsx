@@ -14,6 +14,7 @@ import ui from '../ui/ui.module.css';
 import { CancelButton } from './cancel-button.js';
 import { CodeTab } from './code-tab.js';
 import { JobControls } from './controls/job-controls.js';
+import { InputSummary } from './input-summary.js';
 import { describeJob, formatCommand } from './describe-job.js';
 import { FailuresPanel } from './failures-panel.js';
 import styles from './job.module.css';
@@ -114,6 +115,7 @@ function Head({ job, row }: { readonly job: JobView; readonly row: JobRow }) {
           </pre>
         )}
         <p>{describeJob(job, row, report, now).join(' ')}</p>
+        <InputSummary job={job.id} />
       </div>
       <div className={ui.actions}>
         <ResubmitButtons job={job} row={row} />

@@ -85,6 +85,7 @@ export function ResultsPanel({ job, isShort = false }: { readonly job: JobView; 
 
 const rowFormats = [
   ['ndjson', 'With items'],
+  ['xlsx', 'Excel'],
   ['csv', 'CSV'],
   ['tsv', 'TSV'],
   ['parquet', 'Parquet'],

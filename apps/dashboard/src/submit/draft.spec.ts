@@ -107,6 +107,11 @@ describe('the draft of a job', () => {
     );
     expect(toInputFormat(format)).toEqual({ format: 'csv', delimiter: ';', header: false });
     expect(toInputFormat({ ...format, format: 'lines' })).toEqual({ format: 'lines' });
+    expect(
+      toCommandLine(draft({ format: { ...format, skipRows: '2', sheet: 'a b', encoding: 'sjis' } }), fields, 'files', [
+        'a',
+      ]),
+    ).toContain("--skip-rows 2 --sheet 'a b' --encoding sjis");
   });
 
   it('starts with the code and the failed items of another job', () => {

@@ -1,3 +1,4 @@
+import type { ComponentProps } from 'react';
 import ui from '../ui/ui.module.css';
 import { Flag } from './flag.js';
 import { type FormatDraft, mayBeTable } from './input-format.js';
@@ -14,11 +15,13 @@ const headers = { '': 'Detect', header: 'Names (on)', 'no-header': 'Data (off)' 
 
 interface Props {
   readonly value: FormatDraft;
+  /** False for typed lines, which have neither sheets nor another encoding. */
+  readonly hasFiles: boolean;
   readonly onChange: (value: FormatDraft) => void;
 }
 
 /** Selects how lines or files contain the items, like `--format`, `--header` and `--colsep`. */
-export function FormatFields({ value, onChange }: Props) {
+export function FormatFields({ value, hasFiles, onChange }: Props) {
   const renderChoice = (label: string, field: 'format' | 'header', names: Readonly<Record<string, string>>) => (
     <label>
       <span>
@@ -38,28 +41,36 @@ export function FormatFields({ value, onChange }: Props) {
       </select>
     </label>
   );
+  const renderText = (label: string, field: keyof FormatDraft, flag: string, props: ComponentProps<'input'>) => (
+    <label>
+      <span>
+        {label}
+        <Flag name={flag} />
+      </span>
+      <input
+        {...props}
+        className={ui.field}
+        value={value[field] ?? ''}
+        onChange={({ target }) => onChange({ ...value, [field]: target.value })}
+      />
+    </label>
+  );
   return (
     <div className={styles.pairs}>
       {renderChoice('Format', 'format', formats)}
       {mayBeTable(value) && (
         <>
           {renderChoice('First row', 'header', headers)}
-          <label>
-            <span>
-              Delimiter
-              <Flag name="colsep" />
-            </span>
-            <input
-              className={ui.field}
-              value={value.delimiter}
-              placeholder="Detect"
-              pattern="tab|."
-              title="One character, or tab"
-              onChange={({ target }) => onChange({ ...value, delimiter: target.value })}
-            />
-          </label>
+          {renderText('Delimiter', 'delimiter', 'colsep', {
+            placeholder: 'Detect',
+            pattern: 'tab|.',
+            title: 'One character, or tab',
+          })}
+          {renderText('Rows above the table', 'skipRows', 'skip-rows', { type: 'number', min: 0, placeholder: '0' })}
+          {hasFiles && renderText('Excel sheet', 'sheet', 'sheet', { placeholder: 'The only one' })}
         </>
       )}
+      {hasFiles && renderText('Encoding', 'encoding', 'encoding', { placeholder: 'UTF-8' })}
     </div>
   );
 }

@@ -57,7 +57,7 @@ export function InputFields(props: InputProps) {
       )}
       <Fields {...props} />
       {(input === 'lines' || (input === 'files' && !draft.isEachFile)) && (
-        <FormatFields value={draft.format} onChange={(format) => change({ format })} />
+        <FormatFields value={draft.format} hasFiles={input === 'files'} onChange={(format) => change({ format })} />
       )}
     </fieldset>
   );

@@ -3,26 +3,37 @@ export interface FormatDraft {
   readonly format: '' | 'csv' | 'ndjson' | 'json' | 'lines';
   readonly delimiter: string;
   readonly header: '' | 'header' | 'no-header';
+  readonly skipRows?: string;
+  readonly sheet?: string;
+  readonly encoding?: string;
 }
 
 export const detectedFormat: FormatDraft = { format: '', delimiter: '', header: '' };
 
-/** The header and the delimiter are only shown, and only sent, if the input can be a table. */
+/** The options for tables are only shown, and only sent, if the input can be a table. */
 export const mayBeTable = ({ format }: FormatDraft): boolean => format === '' || format === 'csv';
 
 /** Returns the field `input` of a submission. */
 export function toInputFormat(draft: FormatDraft) {
-  const { format, delimiter, header } = draft;
-  const table = { ...(delimiter !== '' && { delimiter }), ...(header !== '' && { header: header === 'header' }) };
-  return { format: format || 'auto', ...(mayBeTable(draft) && table) };
+  const { format, delimiter, header, skipRows, sheet, encoding } = draft;
+  const table = {
+    ...(delimiter !== '' && { delimiter }),
+    ...(header !== '' && { header: header === 'header' }),
+    ...(skipRows && { skipRows: Number(skipRows) }),
+    ...(sheet && { sheet }),
+  };
+  return { format: format || 'auto', ...(mayBeTable(draft) && table), ...(encoding && { encoding }) };
 }
 
 /** Returns the words of a command line with the same effect. They are not quoted. */
 export function toFormatWords(draft: FormatDraft): string[] {
-  const { format, delimiter, header } = toInputFormat(draft);
+  const { format, delimiter, header, skipRows, sheet, encoding } = toInputFormat(draft);
   return [
     ...(format === 'auto' ? [] : ['--format', format]),
     ...(delimiter === undefined ? [] : ['--colsep', delimiter]),
     ...(header === undefined ? [] : ['--header', header ? 'on' : 'off']),
+    ...(skipRows === undefined ? [] : ['--skip-rows', String(skipRows)]),
+    ...(sheet === undefined ? [] : ['--sheet', sheet]),
+    ...(encoding === undefined ? [] : ['--encoding', encoding]),
   ];
 }

@@ -1,7 +1,8 @@
-import { useMutation, useQuery } from '@tanstack/react-query';
+import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query';
 import { useEffect, useEffectEvent, useRef, type SyntheticEvent } from 'react';
 import { describeError, useSupport } from '../api.js';
 import { formatNumber } from '../format.js';
+import { keepInputSummary } from '../job/input-summary.js';
 import { useLive } from '../live/connection.js';
 import { useTitle } from '../route.js';
 import { Button, Failed, Loading } from '../ui/panel.js';
@@ -56,9 +57,13 @@ function SubmitForm({ draft, fields, change }: FormProps) {
   const input = toInputKind(draft, inspection.data?.functions);
   const schema = inspection.data?.params;
   const form = useRef<HTMLFormElement>(null);
+  const queries = useQueryClient();
   const submission = useMutation({
     mutationFn: () => startJob(draft, fields),
-    onSuccess: ({ id }) => (window.location.hash = `/jobs/${id}`),
+    onSuccess: (job) => {
+      keepInputSummary(queries, job);
+      window.location.hash = `/jobs/${job.id}`;
+    },
   });
   const started = useMutation({ mutationFn: () => startSample(draft, fields) });
   const sample = useSample(started.data);
