@@ -169,7 +169,7 @@ const cases: Record<string, Case> = {
   '--colsep': hasItems('{"a":"x","b":"y"}\n', '--input', 'rows.txt', '--colsep', '|'),
   '--header on': hasItems('{"1":"3","2":"4"}\n', '--input', 'numbers.csv', '--header', 'on'),
   '--header off': hasItems('["1","2"]\n["3","4"]\n', '--input', 'numbers.csv', '--header', 'off'),
-  '--skip-rows': hasItems('["3","4"]\n', '--input', 'numbers.csv', '--skip-rows', '1', '--header', 'off'),
+  '--set skip-rows': hasItems('["3","4"]\n', '--input', 'numbers.csv', '--set', 'skip-rows=1', '--header', 'off'),
   '--encoding': hasItems('"Ã©"\n', '--input', 'accent.txt', '--encoding', 'windows-1252'),
   '--include': {
     words: ['--include', 'ref.txt'],
@@ -201,7 +201,7 @@ const others = [
   '--overwrite',
   '--with-items',
   '--raw-cells',
-  '--sheet',
+  '--set sheet',
   '--follow',
   '--unordered',
   '--quiet',

@@ -23,9 +23,9 @@ it('a table from Excel returns in its form, with its failed rows and without for
   const input = ['--input', 'in.csv', '--encoding', 'windows-1252'];
   expect(await das('run', 'check.py', ...input)).toMatchObject({
     code: 2,
-    stderr: expect.stringContaining('--skip-rows 1'),
+    stderr: expect.stringContaining('--set skip-rows=1'),
   });
-  const job = readJobId(await das('run', 'check.py', ...input, '--skip-rows', '1', '--retries', '1'));
+  const job = readJobId(await das('run', 'check.py', ...input, '--set', 'skip-rows=1', '--retries', '1'));
   const table = "\ufeffid;price;sum;$error\r\n007;5 €;'=1+1;\r\n2;6;;ValueError: no\r\n";
   expect((await das('results', job, '--partial', '-o', 'out.csv')).stderr).toContain("1 cell has a leading '");
   expect(await read('out.csv')).toBe(table);
@@ -34,7 +34,7 @@ it('a table from Excel returns in its form, with its failed rows and without for
   expect(await read('raw.csv')).toBe(table.replace("'", ''));
 
   await das('results', job, '--partial', '-o', 'out.xlsx');
-  const { stdout } = await das('run', 'show.py', '--input', 'out.xlsx', '--sheet', 'Results', '--sample', '1');
+  const { stdout } = await das('run', 'show.py', '--input', 'out.xlsx', '--set', 'sheet=Results', '--sample', '1');
   expect(JSON.parse(stdout)).toEqual({ id: '007', price: '5 €', sum: '=1+1', $error: null });
 });
 

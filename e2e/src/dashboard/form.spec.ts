@@ -91,7 +91,7 @@ it('reads a table from Excel, says what it skips, and reads its own workbook', a
   await click(page, 'Files');
   await choose(page, 'Choose files', save('e.csv', Buffer.from('Prices\r\nprice\r\n\r\n5 \x80\r\n', 'latin1')));
   await page.getByLabel('--encoding').fill('windows-1252');
-  await page.getByLabel('--skip-rows').fill('1');
+  await page.getByLabel('--set skip-rows').fill('1');
   expect(await run(page)).toBe('"got 5 €"');
   await page.getByText('1 empty line is skipped').waitFor();
   await page.goto(`${page.url()}/results`);
@@ -102,7 +102,7 @@ it('reads a table from Excel, says what it skips, and reads its own workbook', a
   await page.getByRole('link', { name: 'Jobs', exact: true }).click();
   await page.getByRole('link', { name: 'Submit a job' }).click();
   await choose(page, 'Choose files', workbook);
-  await page.getByLabel('--sheet').fill('Results');
+  await page.getByLabel('--set sheet').fill('Results');
   expect(await run(page)).toBe('"got 5 €"');
 });
 

@@ -63,8 +63,8 @@ export const inputFlags: Flags = {
       parseHeader,
       ['on', 'off'],
     ],
-    '--skip-rows <n>': 'number of lines or rows above a table, such as a title',
-    '--sheet <name>': 'sheet of an .xlsx file (default: the only one with data)',
+    '--set skip-rows=<n>': 'number of lines or rows above a table, such as a title',
+    '--set sheet=<name>': 'sheet of an .xlsx file (default: the only one with data)',
     '--encoding <name>': 'encoding of the input, such as windows-1252 or shift_jis (default: UTF-8)',
   },
 };

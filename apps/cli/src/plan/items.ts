@@ -109,8 +109,8 @@ function checkFormatFlags(
   const hasColumns = lists !== undefined || itemOptions !== undefined;
   const flag = findGiven({
     '--format': format,
-    '--skip-rows': skipRows,
-    '--sheet': sheet,
+    '--set skip-rows': skipRows,
+    '--set sheet': sheet,
     '--encoding': encoding,
     '--colsep': hasColumns ? undefined : colsep,
     '--header': itemOptions?.headerLines === undefined ? header : undefined,
@@ -136,7 +136,7 @@ function parseFormat({
   encoding,
 }: ItemFlags): FormatOptions | undefined {
   if ((format ?? delimiter ?? header ?? skipRows ?? sheet ?? encoding) === undefined) return undefined;
-  const skipped = skipRows === undefined ? undefined : parseInteger(skipRows, '--skip-rows', 0);
+  const skipped = skipRows === undefined ? undefined : parseInteger(skipRows, '--set skip-rows', 0);
   return { format: parseFormatName(format), delimiter, header, skipRows: skipped, sheet, encoding };
 }
 

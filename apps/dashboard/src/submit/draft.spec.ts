@@ -111,7 +111,7 @@ describe('the draft of a job', () => {
       toCommandLine(draft({ format: { ...format, skipRows: '2', sheet: 'a b', encoding: 'sjis' } }), fields, 'files', [
         'a',
       ]),
-    ).toContain("--skip-rows 2 --sheet 'a b' --encoding sjis");
+    ).toContain("--set skip-rows=2 --set 'sheet=a b' --encoding sjis");
   });
 
   it('starts with the code and the failed items of another job', () => {

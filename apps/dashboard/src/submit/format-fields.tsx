@@ -66,8 +66,12 @@ export function FormatFields({ value, hasFiles, onChange }: Props) {
             pattern: 'tab|.',
             title: 'One character, or tab',
           })}
-          {renderText('Rows above the table', 'skipRows', 'skip-rows', { type: 'number', min: 0, placeholder: '0' })}
-          {hasFiles && renderText('Excel sheet', 'sheet', 'sheet', { placeholder: 'The only one' })}
+          {renderText('Rows above the table', 'skipRows', 'set skip-rows', {
+            type: 'number',
+            min: 0,
+            placeholder: '0',
+          })}
+          {hasFiles && renderText('Excel sheet', 'sheet', 'set sheet', { placeholder: 'The only one' })}
         </>
       )}
       {hasFiles && renderText('Encoding', 'encoding', 'encoding', { placeholder: 'UTF-8' })}

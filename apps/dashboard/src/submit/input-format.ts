@@ -32,8 +32,8 @@ export function toFormatWords(draft: FormatDraft): string[] {
     ...(format === 'auto' ? [] : ['--format', format]),
     ...(delimiter === undefined ? [] : ['--colsep', delimiter]),
     ...(header === undefined ? [] : ['--header', header ? 'on' : 'off']),
-    ...(skipRows === undefined ? [] : ['--skip-rows', String(skipRows)]),
-    ...(sheet === undefined ? [] : ['--sheet', sheet]),
+    ...(skipRows === undefined ? [] : ['--set', `skip-rows=${skipRows}`]),
+    ...(sheet === undefined ? [] : ['--set', `sheet=${sheet}`]),
     ...(encoding === undefined ? [] : ['--encoding', encoding]),
   ];
 }

@@ -112,7 +112,7 @@ describe('the rows of a table', () => {
   it.each([
     ['a,b\n1,2\n3\n', 'x.csv, line 3 does not have as many fields as the first row', '--format lines'],
     ['a,b\r\n1,"x\r\ny\r\nz"\r\n\r\n2,3\r\n4\r\n', 'line 7 does not have as many fields', '--format lines'],
-    ['Export of May\na,b\n1,2\n', 'row 1 is "Export of May"', '--skip-rows 1'],
+    ['Export of May\na,b\n1,2\n', 'row 1 is "Export of May"', '--set skip-rows=1'],
     ['a,b\n\n1,"2\n3,4\n', 'line 3 has a quoted field without an end', '--format lines'],
     ['a,b\n1,"x\n2,y\n3,"z\n', 'line 2 has text after the end of a quoted field', '--format lines'],
     [`a,b\n1,"${'2\n'.repeat(5_000)}`, 'line 2 is too long for an item', '--format lines'],

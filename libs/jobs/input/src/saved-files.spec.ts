@@ -30,7 +30,7 @@ describe('a table as people save it', () => {
   ])('is refused below %j, and the hint leads to its items', async (title) => {
     const error = (await read(title + table).catch((thrown: unknown) => thrown)) as InputError;
     expect(error.message).toContain('x.csv seems to have a title');
-    const skipRows = Number(/--skip-rows (\d+)/.exec(error.details.hint ?? '')?.[1]);
+    const skipRows = Number(/--set skip-rows=(\d+)/.exec(error.details.hint ?? '')?.[1]);
     for (const chunkBytes of [1, 1_000]) expect(await read(title + table, { skipRows, chunkBytes })).toEqual(items);
   });
 

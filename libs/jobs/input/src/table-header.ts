@@ -21,7 +21,7 @@ export function checkHeaderRow(
 ): void {
   if (first === undefined || later === undefined || header !== undefined) return;
   const { row, isLikely } = later;
-  const skip = `--skip-rows ${row.line - 1}`;
+  const skip = `--set skip-rows=${row.line - 1}`;
   if (!isLikely) return summary.addRemark(`${showRow(row)} is an item (if these are the names, use ${skip})`);
   throw new InputError(
     `${name} seems to have a title, comments or two header rows: row ${first.line} is ${showRow(first)}, and row ${row.line} is ${showRow(row)}`,

@@ -35,7 +35,7 @@ export function openLiveInput(context: Context, items: ItemPlan): Upload | undef
     return void context.note(`with ${liveObstacle}, the job starts when its input is complete`);
   if (format !== undefined && !['auto', 'csv'].includes(format.format) && findTableOption(format) !== undefined)
     throw new UsageError(
-      `--colsep, --header, --skip-rows and --sheet apply only to tables, but the format is ${format.format}`,
+      `--colsep, --header and similar options apply only to tables, but the format is ${format.format}`,
       {
         field: '--format',
         hint: 'use --format csv',

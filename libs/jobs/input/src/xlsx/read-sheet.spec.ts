@@ -64,14 +64,14 @@ describe('a workbook', () => {
 
   it('is refused with a title, which an option skips', async () => {
     const file = createWorkbook({ a: toRows('Survey', '') + table });
-    await expect(read(file)).rejects.toMatchObject({ details: { hint: expect.stringContaining('--skip-rows 2') } });
+    await expect(read(file)).rejects.toMatchObject({ details: { hint: expect.stringContaining('--set skip-rows=2') } });
     expect(await read(file, { skipRows: 2 })).toEqual(items);
   });
 
   it('needs the name of a sheet only if several visible ones have data', async () => {
     expect(await read(createWorkbook({ empty: '', '.lists': toRows('x'), data: table }))).toEqual(items);
     const file = createWorkbook({ 'My notes': toRows('x'), Data: table });
-    const hint = "use --sheet 'My notes' or --sheet Data";
+    const hint = "use --set sheet='My notes' or --set sheet=Data";
     await expect(read(file)).rejects.toMatchObject({ details: { hint } });
     await expect(read(file, { sheet: 'other' })).rejects.toMatchObject({ details: { hint } });
     expect(await read(file, { sheet: 'Data' })).toEqual(items);

@@ -57,7 +57,7 @@ export async function* readSheet(
 const formatSheetHint = (sheets: readonly Sheet[]): string =>
   `use ${sheets
     .slice(0, shownSheetsMax)
-    .map(({ name }) => `--sheet ${quoteWord(name.slice(0, 100))}`)
+    .map(({ name }) => `--set sheet=${quoteWord(name.slice(0, 100))}`)
     .join(' or ')}`;
 
 function findSheet({ archive, sheets }: Workbook, wanted: string): Sheet {
