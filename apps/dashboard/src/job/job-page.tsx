@@ -14,7 +14,7 @@ import ui from '../ui/ui.module.css';
 import { CancelButton } from './cancel-button.js';
 import { CodeTab } from './code-tab.js';
 import { JobControls } from './controls/job-controls.js';
-import { InputSummary } from './input-summary.js';
+import { InputSummary } from '../submit/input-summary.js';
 import { describeJob, formatCommand } from './describe-job.js';
 import { FailuresPanel } from './failures-panel.js';
 import styles from './job.module.css';

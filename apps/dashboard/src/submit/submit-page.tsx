@@ -2,7 +2,7 @@ import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query';
 import { useEffect, useEffectEvent, useRef, type SyntheticEvent } from 'react';
 import { describeError, useSupport } from '../api.js';
 import { formatNumber } from '../format.js';
-import { keepInputSummary } from '../job/input-summary.js';
+import { keepInputSummary } from './input-summary.js';
 import { useLive } from '../live/connection.js';
 import { useTitle } from '../route.js';
 import { Button, Failed, Loading } from '../ui/panel.js';
