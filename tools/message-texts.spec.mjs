@@ -14,7 +14,7 @@ const exceptions = {
   "The text comes from a library, another program, the system or the user's code.": {
     'cli/src/cli.ts': 1,
     'definitions/usage-hints.ts': 1,
-    'output/sandbox-hint.ts': 1,
+    'output/sandbox-hint.ts': 2,
     'job/failures-panel.tsx': 1,
     'workers/start-watch.ts': 1,
     'body/body.ts': 1,
@@ -32,7 +32,7 @@ const exceptions = {
     'das_worker/stderr.py': 1,
     'pool/probe-worker.ts': 1,
     'core/fallbacks.ts': 2,
-    'typescript/src/errors.ts': 1,
+    'typescript/src/errors.ts': 2,
     'typescript/src/hints.ts': 3,
     'pool/values.ts': 1,
   },

@@ -125,7 +125,8 @@ describe('the rendezvous of files', () => {
 
   it('closes a connection with pipelined upgrades', async () => {
     const socket = connect(Number(new URL(api.url).port), '127.0.0.1').on('error', () => undefined);
-    socket.resume().write('GET /health HTTP/1.1\r\nHost: a\r\nConnection: upgrade\r\nUpgrade: h2c\r\n\r\n'.repeat(50));
+    const upgrade = 'GET /v1/streams/a HTTP/1.1\r\nHost: a\r\nConnection: upgrade\r\nUpgrade: h2c\r\n\r\n';
+    socket.resume().write(`GET /health HTTP/1.1\r\nHost: a\r\n\r\n${upgrade.repeat(50)}`);
     await new Promise((resolve) => socket.once('close', resolve));
   });
 
