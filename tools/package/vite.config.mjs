@@ -57,6 +57,15 @@ const copyProtoFiles = {
   },
 };
 
+/** The exporters of OpenTelemetry load gRPC through `createRequire`, which would look for the library outside of the bundle. */
+const bundleGrpc = {
+  name: 'bundle-grpc',
+  transform: {
+    filter: { id: /otlp-grpc-exporter-base/ },
+    handler: (code) => code.replaceAll('(/* @__PURE__ */ __require())("@grpc/grpc-js")', 'require("@grpc/grpc-js")'),
+  },
+};
+
 const computeLate = {
   name: 'compute-late',
   renderChunk(code) {
@@ -113,7 +122,7 @@ const addStartFiles = {
 
 export default defineConfig({
   root,
-  plugins: [provideRoutes, copyProtoFiles, deferFetch, computeLate, escapeWideCharacters, addStartFiles],
+  plugins: [provideRoutes, copyProtoFiles, bundleGrpc, deferFetch, computeLate, escapeWideCharacters, addStartFiles],
   define: { DAS_IS_BUNDLE: 'true' },
   ssr: { noExternal: true },
   build: {
