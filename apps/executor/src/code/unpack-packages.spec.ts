@@ -17,3 +17,15 @@ it.each([
   expect(await unpackPackages(Readable.from([archive]), join(folder, 'target'), 1_024)).toContain(reason);
   expect(readdirSync(folder, { recursive: true })).toEqual(['target']);
 });
+
+it.each(['File', 'FIFO'] as const)('reads the output of pip to its end, and reports its error: %s', async (type) => {
+  const failure = new Error('the pipe is broken');
+  const head = Buffer.alloc(2_048);
+  new Header({ path: 'a', size: 0, type }).encode(head);
+  async function* send() {
+    yield head;
+    for (let count = 0; count < 100; count += 1) yield Buffer.alloc(65_536);
+    throw failure;
+  }
+  await expect(unpackPackages(Readable.from(send()), join(createTestFolder(), 'target'), 1_024)).rejects.toBe(failure);
+});

@@ -1,6 +1,7 @@
 import { mkdir } from 'node:fs/promises';
 import type { Readable } from 'node:stream';
-import type { ReadEntry } from 'tar';
+import { finished } from 'node:stream/promises';
+import type { EntryData } from 'tar';
 
 /** Even an empty file takes space on the disk. */
 const entryBytes = 512;
@@ -11,21 +12,22 @@ const entryBytes = 512;
  * @throws file system errors; errors of the stream.
  */
 export async function unpackPackages(archive: Readable, target: string, bytesMax: number): Promise<string | undefined> {
-  const [{ UnpackSync }] = await Promise.all([import('tar'), mkdir(target)]);
+  const [{ extract }] = await Promise.all([import('tar'), mkdir(target)]);
   let bytes = 0;
-  let problem: NodeJS.ErrnoException | undefined;
-  const filter = (path: string, entry: unknown): boolean => {
-    const { type, size } = entry as ReadEntry;
+  const filter = (path: string, { type, size }: EntryData): boolean => {
     bytes += entryBytes + size;
-    if (bytes > bytesMax) problem ??= new Error(`they have more than ${bytesMax} bytes`);
-    if (type !== 'File' && type !== 'Directory') problem ??= new Error(`${path} is neither a file nor a folder`);
-    return problem === undefined;
+    if (bytes > bytesMax) throw new Error(`they have more than ${bytesMax} bytes`);
+    if (type !== 'File' && type !== 'Directory') throw new Error(`${path} is neither a file nor a folder`);
+    return true;
   };
-  // Each piece is written at once, so no write is pending when the caller deletes the folder.
-  const unpack = new UnpackSync({ cwd: target, strict: true, preserveOwner: false, filter });
-  unpack.on('error', (error: Error) => (problem ??= error));
-  for await (const piece of archive) if (problem === undefined) unpack.write(piece as Buffer);
-  unpack.end();
+  const input = archive.iterator({ destroyOnReturn: false });
+  // `extract` waits for its writes also after an error, so the caller can delete the folder.
+  const problem = await extract({ input, cwd: target, strict: true, preserveOwner: false, filter }).then(
+    () => undefined,
+    (error: unknown) => error as NodeJS.ErrnoException,
+  );
+  // pip exits only after its whole output is read.
+  await finished(archive.resume());
   if (problem?.syscall !== undefined) throw problem;
   return problem?.message;
 }

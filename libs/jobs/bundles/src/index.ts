@@ -4,7 +4,7 @@ export { chooseEntry } from './core/entry.js';
 export { parseRequirements, requirementsFile } from './core/requirements.js';
 export { findCaseConflicts, findPathProblem } from './core/paths.js';
 export { readUploadedArchive } from './archive/uploaded-archive.js';
-export { escapeTarNames } from './archive/tar-names.js';
+export { TarReader } from './archive/tar-reader.js';
 export { archiveHeadBytes, findArchiveKind, readArchive } from './archive/read-archive.js';
 export { defaultRules, ignoreFile, listFolder, parseIgnoreFile, type FoundFile } from './folder/read-folder.js';
 export { type LocalBundle, type LocalObject, readBundle } from './folder/read-bundle.js';

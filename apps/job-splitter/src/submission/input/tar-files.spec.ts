@@ -92,6 +92,7 @@ describe('a tar archive as input', () => {
   it('is refused if it is incomplete or contains a link', async () => {
     symlinkSync('a.bin', join(folder, 'link'));
     await expect(read(pack('a.bin').subarray(0, 100_000))).rejects.toMatchObject({ code: 'INPUT_FORMAT' });
+    await expect(read(pack('a.bin').subarray(0, 100_000))).rejects.toThrow('the archive is incomplete');
     await expect(read(pack('link'))).rejects.toThrow('link is not a regular file (SymbolicLink)');
   });
 

@@ -1,24 +1,20 @@
-import { on, once } from 'node:events';
-import { PassThrough } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
-import { PackBuilder, escapeTarNames } from '@das/bundles';
+import { PackBuilder, TarReader } from '@das/bundles';
 import { Fault, type FileItem, fileItemSchema, limits, parseValid } from '@das/contracts';
 import { toFileAttributes } from '@das/input';
 import type { Clock } from '@das/kernel';
 import type { ObjectClient } from '@das/objects';
-import { Parser, type ReadEntry } from 'tar';
+import type { EntryData } from 'tar';
 import { keepAliveUntil } from './cut-input.js';
 
 type Bytes = AsyncIterable<Uint8Array>;
-type EntryHead = Pick<ReadEntry, 'path' | 'mode' | 'mtime'>;
+type EntryHead = Pick<EntryData, 'path' | 'mode' | 'mtime'>;
 
 /** Position of the word `ustar` in a tar archive. */
 const signatureAt = 257;
-/** Two blocks of zeros end an archive. */
-const endMark = Buffer.alloc(1024);
+/** Two blocks of zeros end an archive. The reader takes the first, and this is the size of the second. */
+const lastBlockBytes = 512;
 const plain: ReadonlySet<string> = new Set(['File', 'OldFile', 'ContiguousFile']);
-/** Matches the path of a sparse file in a POSIX archive. Such a file is refused, because its content begins with a list of its holes. */
-const sparsePath = /(^|\/)GNUSparseFile\.\d+\//;
 
 /** Number of bytes that {@link isTar} needs. */
 export const tarHeadBytes = signatureAt + 'ustar'.length;
@@ -37,26 +33,13 @@ export async function* readTarItems(
   objects: Pick<ObjectClient, 'store'>,
   clock: Clock,
 ): AsyncGenerator<readonly FileItem[], void> {
-  let content = new PassThrough().on('error', () => undefined);
-  const stop = new AbortController();
+  const reader = new TarReader(bytes);
   const packs = new PackBuilder<EntryHead>();
-  const parser = createParser((error) => {
-    stop.abort(error);
-    content.destroy(error);
-  });
-  const entries = on(parser, 'entry', { close: ['end'] }) as AsyncIterable<[ReadEntry]>;
-  feed(escapeTarNames(bytes), parser, stop.signal).catch((error: unknown) => parser.emit('error', error));
   try {
-    for await (const [entry] of entries) {
-      // If the parser has already failed, the data of this entry would never end. So throw the error of the parser.
-      stop.signal.throwIfAborted();
-      if (entry.type === 'Directory') {
-        entry.resume();
-        continue;
-      }
-      if (!plain.has(entry.type) || sparsePath.test(entry.path)) throw explainRefusal(entry);
-      // Copy the entry to a stream of Node.js. The entry itself cannot report an error while nobody waits for its data.
-      content = entry.pipe(new PassThrough().on('error', () => undefined));
+    for await (const entry of reader.readEntries()) {
+      if (entry.type === 'Directory' || entry.type === 'TapeVolumeHeader') continue;
+      if (!plain.has(entry.type)) throw explainRefusal(entry);
+      const content = reader.readContent();
       const head = { path: entry.path, mode: entry.mode, mtime: entry.mtime };
       const isSmall = entry.size <= limits.packedFileBytesMax;
       // A pack also ends before a large file, so that the items keep their order.
@@ -64,12 +47,13 @@ export async function* readTarItems(
       else yield [];
       if (!isSmall) yield [toItem(head, { object: (yield* keepAliveUntil(objects.store(content), clock)).sha256 })];
     }
+    await checkEnd(reader.readRest());
     yield* storePack(packs, objects, clock);
   } catch (error) {
-    throw explain(stop.signal.reason ?? error);
+    // The object storage can report an error of the content as its own.
+    throw explain(reader.failure ?? error);
   } finally {
-    stop.abort();
-    content.destroy();
+    reader.close();
   }
 }
 
@@ -86,49 +70,17 @@ async function* storePack(
   yield items;
 }
 
-function createParser(onError: (error: Error) => void): Parser {
-  const parser = new Parser({ strict: true });
-  parser.on('error', onError);
-  // The parser skips entries of unknown types. Report an error instead, because files would be missing.
-  parser.on('ignoredEntry', (entry: ReadEntry) => {
-    if (entry.type !== 'TapeVolumeHeader') parser.emit('error', explainRefusal(entry));
-  });
-  return parser;
-}
-
-/** Writes the archive to the parser. Closes `bytes` when the signal is aborted. */
-async function feed(bytes: Bytes, parser: Parser, signal: AbortSignal): Promise<void> {
-  const archive = { ended: false };
-  parser.on('eof', () => (archive.ended = true));
-  for await (const chunk of bytes) {
-    for (const part of cutAfterZeros(Buffer.from(chunk))) {
-      if (!archive.ended) {
-        if (!parser.write(part)) await once(parser, 'drain', { signal });
-      } else if (part.some((byte) => byte !== 0)) {
-        throw createArchiveFault(
-          'other data follows the end of the archive',
-          'send each archive as its own part `input`',
-        );
-      }
-    }
+async function checkEnd(rest: Bytes): Promise<void> {
+  let bytes = 0;
+  for await (const chunk of rest) {
+    if (chunk.some((byte) => byte !== 0))
+      throw createArchiveFault(
+        'other data follows the end of the archive',
+        'send each archive as its own part `input`',
+      );
+    bytes += chunk.length;
   }
-  if (!archive.ended)
-    throw createArchiveFault('the archive is incomplete', 'create the archive again, and send all of it');
-  parser.end();
-}
-
-/**
- * Cuts a chunk after all zeros that can be the end of the archive. If other data followed in the same piece, the parser would ignore it.
- */
-function* cutAfterZeros(chunk: Buffer): Generator<Buffer, void> {
-  let from = 0;
-  // The end of the archive can begin in the previous chunk. So also cut after the zeros at the start of this chunk.
-  for (let to = 0; to >= 0; to = chunk.indexOf(endMark, from)) {
-    while (chunk[to] === 0) to += 1;
-    if (to > from) yield chunk.subarray(from, to);
-    from = to;
-  }
-  if (from < chunk.length) yield chunk.subarray(from);
+  if (bytes < lastBlockBytes) throw createIncompleteFault();
 }
 
 function toItem({ path, mode, mtime }: EntryHead, content: Omit<FileItem, 'name'>): FileItem {
@@ -138,11 +90,15 @@ function toItem({ path, mode, mtime }: EntryHead, content: Omit<FileItem, 'name'
 
 function explain(error: unknown): unknown {
   const { code, message } = error as NodeJS.ErrnoException;
+  if (code === 'TAR_INCOMPLETE') return createIncompleteFault();
   return code?.startsWith('TAR_') === true ? createArchiveFault(`the archive cannot be read: ${message}`) : error;
 }
 
-const explainRefusal = ({ path, type }: ReadEntry): Fault =>
-  type === 'SparseFile' || sparsePath.test(path)
+const createIncompleteFault = (): Fault =>
+  createArchiveFault('the archive is incomplete', 'create the archive again, and send all of it');
+
+const explainRefusal = ({ path, type }: EntryData): Fault =>
+  type === 'SparseFile'
     ? createArchiveFault(
         `${path} is a sparse file`,
         'create the archive without --sparse (bsdtar: with --no-read-sparse)',

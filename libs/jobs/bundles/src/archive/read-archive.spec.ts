@@ -117,6 +117,18 @@ describe('an archive', () => {
       createTar(entry('x', '', { type: 'SymbolicLink', linkpath: 'y' })),
       'not point to a file',
     ],
+    [
+      'a block of zeros between files',
+      createTar(entry('x', 'a'), Buffer.alloc(512), entry('y', 'b')),
+      'block of zeros',
+    ],
+    ['endless padding', gzipSync(createTar(entry('x', 'a'), Buffer.alloc(2 ** 24))), 'too much data follows'],
+    [
+      'endless headers',
+      gzipSync(Buffer.alloc(2 ** 23, entry('x', '', { type: 'GlobalExtendedHeader' }))),
+      'the headers of',
+    ],
+    ['two layers of gzip', gzipSync(gzipSync(createTar(entry('x', 'a')))), 'compressed data'],
     ['too many bytes', createTar(entry('x', '', { size: 65 * 1024 * 1024 })), '64 MiB'],
     ['a zip file outside the bundle', zipSync({ '../x': bytes('') }), 'leaves the bundle'],
     ['a zip link out of the bundle', zipSync({ x: [bytes('/etc/passwd'), unix(0o120777)] }), 'points outside'],
@@ -157,6 +169,11 @@ describe('an archive', () => {
     await expect(readArchive(understated)).rejects.toThrow('is damaged');
   });
 
+  it('is read at any compression ratio', async () => {
+    const { contents } = await readArchive(gzipSync(createTar(entry('x', '\0'.repeat(2 ** 24)))));
+    expect(contents[0]?.length).toBe(2 ** 24);
+  });
+
   it('is read or rejected, whichever byte of a zip is damaged', async () => {
     const zip = zipSync({ a: bytes('abc'.repeat(9)), b: [bytes('b'), { level: 0 }] });
     for (const at of zip.keys())
@@ -176,12 +193,15 @@ describe('an archive', () => {
 describe('names that are not UTF-8', () => {
   const readNames = async (archive: Uint8Array) => (await readArchive(archive)).files.map(({ path }) => path).sort();
 
-  it.each(['-c', '-cz'])('stay different in an archive of tar %s, also as the target of a link', async (flags) => {
-    const folder = createTestFolder();
-    for (const name of ['\xe8', '\xe9']) await writeFile(Buffer.from(`${folder}/${name}`, 'latin1'), '');
-    await symlink(Buffer.of(0xe9), join(folder, 'link'));
-    expect(await readNames(execFileSync('tar', ['-C', folder, flags, '.']))).toEqual(['%E8', '%E9', 'link']);
-  });
+  it.each(['-c', '-cz', '-cHposix'])(
+    'stay different in an archive of tar %s, also as the target of a link',
+    async (flags) => {
+      const folder = createTestFolder();
+      for (const name of ['\xe8', '\xe9']) await writeFile(Buffer.from(`${folder}/${name}`, 'latin1'), '');
+      await symlink(Buffer.of(0xe9), join(folder, 'link'));
+      expect(await readNames(execFileSync('tar', ['-C', folder, flags, '.']))).toEqual(['%E8', '%E9', 'link']);
+    },
+  );
 
   it('stay different in a zip archive', async () => {
     const zip = Buffer.from(zipSync({ latin1: bytes(''), latin2: bytes('') })).toString('latin1');

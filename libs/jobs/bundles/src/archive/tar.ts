@@ -1,77 +1,52 @@
 import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
 import { createGunzip } from 'node:zlib';
 import { getErrorMessage } from '@das/kernel';
-import { Parser, type ReadEntry } from 'tar';
+import type { EntryData } from 'tar';
 import type { InputFile } from '../bundle.js';
 import { InvalidBundleError, quotePath } from '../core/manifest.js';
 import { Entries } from './entries.js';
-import { escapeTarNames } from './tar-names.js';
+import { blockBytes } from './tar-names.js';
+import { TarReader } from './tar-reader.js';
 
 const plain: ReadonlySet<string> = new Set(['File', 'OldFile', 'ContiguousFile']);
 /** Maximum size of the metadata of an archive entry (bytes). This is enough for every valid path. */
 const metaBytesMax = 64 * 1024;
-/**
- * The parser gets the archive in pieces of this size (bytes). If the files in a piece exceed a limit, the parser gets no further pieces. So
- * a small archive that unpacks to a huge size is rejected early.
- */
+/** The archive is decompressed in pieces of this size (bytes). So a small archive that unpacks to a huge size is rejected early. */
 const feedBytes = 64 * 1024;
 /** Maximum size of the data after the end of an archive (bytes). `tar` fills its last record with zeros. */
 const paddingBytesMax = 16 * 1024 * 1024;
 
 /** Reads the files of a tar archive, with or without gzip compression. @throws InvalidBundleError. */
-export function readTar(archive: Uint8Array): Promise<InputFile[]> {
-  // The parser needs a Buffer. A thread receives every Buffer as a plain Uint8Array.
-  const bytes = Buffer.from(archive.buffer, archive.byteOffset, archive.length);
+export async function readTar(archive: Uint8Array): Promise<InputFile[]> {
+  const isGzip = archive[0] === 0x1f && archive[1] === 0x8b;
+  const pieces = isGzip ? createGunzip({ chunkSize: feedBytes }).end(archive) : Readable.from([archive]);
+  const reader = new TarReader(pieces, metaBytesMax);
   const entries = new Entries();
-  return new Promise((resolve, reject) => {
-    const parser = new Parser({ strict: true, maxMetaEntrySize: metaBytesMax });
-    let failure: unknown;
-    const fail = (thrown: unknown): void => {
-      failure ??= thrown;
-      const known = failure instanceof InvalidBundleError;
-      reject(
-        known ? (failure as Error) : new InvalidBundleError(`the archive cannot be read: ${getErrorMessage(thrown)}`),
-      );
-    };
-    parser.on('entry', (entry: ReadEntry) => {
-      try {
-        if (failure === undefined) addEntry(entry, entries);
-      } catch (error) {
-        fail(error);
-      }
-      entry.resume();
-    });
-    parser.on('error', fail);
-    parser.on('end', () => {
-      try {
-        if (failure === undefined) resolve(entries.listFiles());
-      } catch (error) {
-        fail(error);
-      }
-    });
-    feed(bytes, parser, () => failure !== undefined).catch(fail);
-  });
-}
-
-async function feed(bytes: Buffer, parser: Parser, hasFailed: () => boolean): Promise<void> {
-  const archive = { ended: false, paddingBytes: 0 };
-  parser.on('eof', () => (archive.ended = true));
-  const isGzip = bytes[0] === 0x1f && bytes[1] === 0x8b;
-  const pieces = isGzip ? createGunzip({ chunkSize: feedBytes }).end(bytes) : Readable.from(cut(bytes));
-  for await (const piece of escapeTarNames(pieces)) {
-    if (archive.ended) archive.paddingBytes += piece.length;
-    else parser.write(piece);
-    if (hasFailed()) return;
-    if (archive.paddingBytes > paddingBytesMax) throw new Error('too much data follows its end');
+  try {
+    for await (const entry of reader.readEntries()) if (!entry.ignore) await addEntry(entry, reader, entries);
+    await checkPadding(reader.readRest());
+    return entries.listFiles();
+  } catch (error) {
+    if (error instanceof InvalidBundleError) throw error;
+    throw new InvalidBundleError(`the archive cannot be read: ${getErrorMessage(error)}`);
+  } finally {
+    reader.close();
   }
-  parser.end();
 }
 
-function* cut(bytes: Buffer): Generator<Buffer, void> {
-  for (let at = 0; at < bytes.length; at += feedBytes) yield bytes.subarray(at, at + feedBytes);
+async function checkPadding(rest: AsyncIterable<Uint8Array>): Promise<void> {
+  let bytes = 0;
+  for await (const piece of rest) {
+    // The parser stops at the first block of zeros, but only two of them end an archive. So files would be missing.
+    if (bytes < blockBytes && piece.subarray(0, blockBytes - bytes).some((byte) => byte !== 0))
+      throw new Error('it has a block of zeros between its entries');
+    bytes += piece.length;
+    if (bytes > paddingBytesMax) throw new Error('too much data follows its end');
+  }
 }
 
-function addEntry(entry: ReadEntry, entries: Entries): void {
+async function addEntry(entry: EntryData, reader: TarReader, entries: Entries): Promise<void> {
   if (entry.type === 'Directory' || entry.type === 'GNUDumpDir') return;
   const path = entries.checkPath(entry.path);
   if (entry.type === 'SymbolicLink') return entries.link(path, entry.linkpath ?? '');
@@ -83,10 +58,8 @@ function addEntry(entry: ReadEntry, entries: Entries): void {
       'files, folders, and links to files',
     );
   entries.reserve(entry.size);
-  const pieces: Uint8Array[] = [];
   const executable = ((entry.mode ?? 0) & 0o100) !== 0;
-  entry.on('data', (piece: Uint8Array) => void pieces.push(piece));
-  entry.on('end', () => entries.addFile(path, executable, Buffer.concat(pieces)));
+  entries.addFile(path, executable, await buffer(reader.readContent()));
 }
 
 const toRoot = (path: string): string => '../'.repeat(path.split('/').length - 1);

@@ -86,6 +86,8 @@ it.each<[string, Buffer, string]>([
   ['a longer file', pack(manifest(), entry('database.dump', 'dumps')), 'differs from the manifest'],
   ['a missing file', pack(manifest()), 'it is incomplete'],
   ['a further file', pack(manifest(), dump, entry('../token')), '"../token" differs from the manifest'],
+  ['a file after a block of zeros', pack(manifest(), dump, Buffer.alloc(512), dump), 'data outside of its files'],
+  ['an entry of an unknown type', pack(manifest(), dump, entry('x', '', { type: 'SolarisACL' })), 'is no regular file'],
   ['endless padding', pack(manifest(), dump, Buffer.alloc(2 ** 22)), 'data outside of its files'],
   ...(['SymbolicLink', 'Link'] as const).map((type): [string, Buffer, string] => [
     `a ${type}`,

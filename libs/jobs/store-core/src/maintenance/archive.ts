@@ -7,7 +7,7 @@ import { pipeline } from 'node:stream/promises';
 import { createGunzip } from 'node:zlib';
 import { softwareVersion } from '@das/contracts';
 import { getErrorMessage, secretBackupMark, tryOr } from '@das/kernel';
-import { Parser, type ReadEntry, create } from 'tar';
+import { type EntryData, Parser, create } from 'tar';
 import { describeOldTables, isBeforeOldestRelease, migrations } from '../database/migrations.js';
 import { type Manifest, manifestName, manifestSchema, originSchema } from './manifest.js';
 import { MaintenanceError } from './session.js';
@@ -63,63 +63,88 @@ export async function readArchive(file: string, folder?: string, signal?: AbortS
   }
 }
 
-/** Accepts only the regular files that the manifest lists. The parser calls its listeners at once, so `write` throws their errors. */
+/** Receives the content of one file. */
+interface Content {
+  write(chunk: Uint8Array): void;
+  end(): void;
+}
+
+/** Accepts only the regular files that the manifest lists. Unlike `entries` of `tar`, the parser also reports entries of unknown types. */
 class ArchiveReader {
   readonly #parser = new Parser({ strict: true });
   #manifest: Manifest | undefined;
+  #content: Content | undefined;
   #filesRead = 0;
-  /** Limits the bytes outside of files, which the parser would skip or keep without an end. */
-  #bytesLeft = 64 * framingBytesMax;
+  #bytesRead = 0;
+  /** Limits the bytes outside of files, which the parser would skip without an end. */
+  #bytesMax = 64 * framingBytesMax;
+  #hasEnded = false;
 
   constructor(
     private readonly file: string,
     private readonly folder: string | undefined,
-  ) {
-    const onEntry = (entry: ReadEntry): void => {
-      if (entry.type !== 'File') throw new Error(`${JSON.stringify(entry.path)} is no regular file`);
-      this.#bytesLeft += entry.size + framingBytesMax;
-      if (this.#manifest) this.#readFile(entry, this.#manifest.files[this.#filesRead]);
-      else this.#readManifest(entry);
-    };
-    this.#parser.on('entry', onEntry).on('ignoredEntry', onEntry);
-    this.#parser.on('error', (error: Error) => {
-      throw error;
-    });
-  }
+  ) {}
 
   write(chunk: Buffer): void {
-    this.#parser.write(chunk);
-    if ((this.#bytesLeft -= chunk.length) < 0) throw new Error('it has data outside of its files');
+    this.#parser.push(chunk);
+    this.#parse();
+    // The parser drops everything after the first block of zeros.
+    const dropped = this.#hasEnded ? chunk.subarray(Math.max(0, this.#parser.offset - this.#bytesRead)) : undefined;
+    this.#bytesRead += chunk.length;
+    if (this.#bytesRead > this.#bytesMax || dropped?.some((byte) => byte !== 0))
+      throw new Error('it has data outside of its files');
   }
 
   end(): Manifest {
     this.#parser.end();
+    this.#parse();
     if (this.#manifest?.files.length !== this.#filesRead) throw new Error('it is incomplete');
     return this.#manifest;
   }
 
-  #readManifest(entry: ReadEntry): void {
-    if (entry.path !== manifestName || entry.size > manifestBytesMax) throw new Error('it has no manifest');
-    const chunks: Buffer[] = [];
-    entry.on('end', () => (this.#manifest = parseManifest(this.file, Buffer.concat(chunks).toString())));
-    entry.on('data', (chunk) => chunks.push(chunk));
+  #parse(): void {
+    for (let event = this.#parser.next(); event !== undefined; event = this.#parser.next()) {
+      if (event.type === 'entry') this.#content = this.#open(event.entry);
+      else if (event.type === 'body') this.#content?.write(event.data);
+      else if (event.type === 'entryEnd') this.#content?.end();
+      else this.#hasEnded = true;
+    }
   }
 
-  #readFile(entry: ReadEntry, listed: Manifest['files'][number] | undefined): void {
+  #open(entry: EntryData): Content {
+    if (entry.type !== 'File') throw new Error(`${JSON.stringify(entry.path)} is no regular file`);
+    this.#bytesMax += entry.size + framingBytesMax;
+    return this.#manifest ? this.#readFile(entry, this.#manifest.files[this.#filesRead]) : this.#readManifest(entry);
+  }
+
+  #readManifest(entry: EntryData): Content {
+    if (entry.path !== manifestName || entry.size > manifestBytesMax) throw new Error('it has no manifest');
+    const chunks: Uint8Array[] = [];
+    return {
+      write: (chunk) => void chunks.push(chunk),
+      end: () => {
+        this.#manifest = parseManifest(this.file, Buffer.concat(chunks).toString());
+      },
+    };
+  }
+
+  #readFile(entry: EntryData, listed: Manifest['files'][number] | undefined): Content {
     if (entry.path !== listed?.name || entry.size !== listed.bytes)
       throw new Error(`${JSON.stringify(entry.path)} differs from the manifest`);
     const hash = createHash('sha256');
     const path = this.folder && join(this.folder, listed.name);
     if (path) mkdirSync(dirname(path), { recursive: true });
     if (path) appendFileSync(path, '', { flag: 'ax', mode: 0o600 });
-    entry.on('end', () => {
-      if (hash.digest('hex') !== listed.sha256) throw new Error(`its SHA-256 differs for ${listed.name}`);
-      this.#filesRead += 1;
-    });
-    entry.on('data', (chunk) => {
-      hash.update(chunk);
-      if (path) appendFileSync(path, chunk);
-    });
+    return {
+      write: (chunk) => {
+        hash.update(chunk);
+        if (path) appendFileSync(path, chunk);
+      },
+      end: () => {
+        if (hash.digest('hex') !== listed.sha256) throw new Error(`its SHA-256 differs for ${listed.name}`);
+        this.#filesRead += 1;
+      },
+    };
   }
 }
 

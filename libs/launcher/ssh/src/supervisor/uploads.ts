@@ -3,7 +3,6 @@ import { createReadStream, createWriteStream, readFileSync } from 'node:fs';
 import { mkdir, readFile, readdir, rename, rm, stat } from 'node:fs/promises';
 import { basename, dirname, join, relative } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { createGzip } from 'node:zlib';
 import { tryOr } from '@das/kernel';
 import { locateFile } from '@das/kernel/installation';
 import type { Env } from '@das/platform/basics';
@@ -107,9 +106,9 @@ export class Uploads {
     const { create } = await import('tar');
     const draft = join(this.folder, `${id.replace(/-.*/, '')}.draft`);
     const hash = createHash('sha256');
-    // The compression of `tar` itself would block the links of other hosts.
-    const packed = create({ cwd: folder, portable: true, strict: true, ...(prefix && { prefix }) }, [...paths]);
-    await pipeline(packed, createGzip({ level: 1, chunkSize: 1 << 20 }), createWriteStream(draft, { flush: true }));
+    const options = { cwd: folder, gzip: { level: 1, chunkSize: 1 << 20 }, portable: true, strict: true };
+    const packed = create({ ...options, ...(prefix && { prefix }) }, [...paths]);
+    await pipeline(packed, createWriteStream(draft, { flush: true }));
     await pipeline(createReadStream(draft), hash);
     const name = `${id}_${hash.digest('hex')}`;
     await rename(draft, join(this.folder, name));
