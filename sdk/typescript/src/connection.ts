@@ -158,10 +158,11 @@ export class Connection extends ClusterClient {
     });
   }
 
-  /** Aborts the present and all later streams of {@link watch}. Other calls continue. */
-  endWatching(reason: Error): void {
+  /** Aborts the present and all later streams of {@link watch}. Other calls continue. Returns whether one was open. */
+  endWatching(reason: Error): boolean {
     this.#watchingEnd = reason;
     for (const watcher of this.#watchers) watcher.abort(reason);
+    return this.#watchers.size > 0;
   }
 
   /** Creates one job, even if several nodes get the request. @throws ProblemError, NoClusterError; see {@link markUncertain}. */

@@ -72,7 +72,7 @@ export class DasModule implements BeforeApplicationShutdown, OnApplicationShutdo
     if (!(this.das instanceof Das)) return;
     const reason = new ServiceUnavailableException('The application is shutting down, and the job continues');
     const connection = Das.getConnection(this.das);
-    connection.endWatching(reason);
+    if (!connection.endWatching(reason)) return;
     // The server closes only the connections that are idle by then, and keeps the others alive after their response.
     await new Promise<void>((resolve) => connection.clock.callAfter(0, resolve));
   }
