@@ -94,10 +94,10 @@ export const poolJobProject = {
   'tracing.js': `import { context, propagation, trace } from '@opentelemetry/api';
     import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks';
     import { W3CTraceContextPropagator } from '@opentelemetry/core';
-    import { BasicTracerProvider } from '@opentelemetry/sdk-trace-base';
+    import { TracerProvider } from '@opentelemetry/sdk-trace';
     context.setGlobalContextManager(new AsyncLocalStorageContextManager().enable());
     propagation.setGlobalPropagator(new W3CTraceContextPropagator());
-    trace.setGlobalTracerProvider(new BasicTracerProvider());`,
+    trace.setGlobalTracerProvider(new TracerProvider());`,
   'sharing.js': sharing,
   'submit-and-exit.js': submitAndExit,
   'read-by-id.js': readById,

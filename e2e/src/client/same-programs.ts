@@ -2,12 +2,10 @@
 
 const prismaSchema = `
 generator client {
-  provider   = "prisma-client-js"
-  engineType = "client"
+  provider = "prisma-client-js"
 }
 datasource db {
   provider = "postgresql"
-  url      = env("DATABASE_URL")
 }
 model Customer {
   id     Int    @id

@@ -21,10 +21,14 @@ const guide = listBlocks(readPage('docs/guides/cluster/traces.md', 'Add spans of
 const python = guide.find(({ language }) => language === 'python')!.code;
 // The guide uses `NodeSDK`, and its own test runs that script. This set-up needs fewer packages, which a sandbox job must upload.
 const javascript = `
-import { trace } from '@opentelemetry/api';
+import { context, propagation, trace } from '@opentelemetry/api';
+import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks';
+import { W3CTraceContextPropagator } from '@opentelemetry/core';
 import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-http';
-import { BatchSpanProcessor, NodeTracerProvider } from '@opentelemetry/sdk-trace-node';
-new NodeTracerProvider({ spanProcessors: [new BatchSpanProcessor(new OTLPTraceExporter())] }).register();
+import { BatchSpanProcessor, TracerProvider } from '@opentelemetry/sdk-trace';
+context.setGlobalContextManager(new AsyncLocalStorageContextManager().enable());
+propagation.setGlobalPropagator(new W3CTraceContextPropagator());
+trace.setGlobalTracerProvider(new TracerProvider({ spanProcessors: [new BatchSpanProcessor({ exporter: new OTLPTraceExporter() })] }));
 export async function map(rate) {
   await null;
   trace.getTracer('sweep').startSpan('simulate').end();
