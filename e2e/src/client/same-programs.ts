@@ -2,10 +2,12 @@
 
 const prismaSchema = `
 generator client {
-  provider = "prisma-client-js"
+  provider   = "prisma-client-js"
+  engineType = "client"
 }
 datasource db {
   provider = "postgresql"
+  url      = env("DATABASE_URL")
 }
 model Customer {
   id     Int    @id

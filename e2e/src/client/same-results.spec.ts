@@ -39,7 +39,7 @@ beforeAll(async () => {
   await writeFiles(project.folder, sameProject);
   project.link('@nestjs/common', '@nestjs/core', '@nestjs/config', 'nestjs-cls', 'pino', 'reflect-metadata', 'rxjs');
   project.link('typeorm', 'pg', '@mikro-orm/core', '@mikro-orm/postgresql');
-  project.link('@prisma/adapter-pg', '@prisma/client-runtime-utils', '@prisma/prisma-schema-wasm');
+  project.link('@prisma/adapter-pg', '@prisma/prisma-schema-wasm');
   // The generator writes next to its package. The engines for other databases would only slow the test down.
   const filter = (path: string): boolean => !/\.map$|\.(cockroachdb|mysql|sqlite|sqlserver)\./.test(path);
   const client = 'node_modules/@prisma/client';
