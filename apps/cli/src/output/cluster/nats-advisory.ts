@@ -4,8 +4,7 @@ import { readNatsInfo } from '@das/embedded-servers';
 import { isLoopback } from './command-lines.js';
 
 /** Compares two versions, such as 2.9.10 and 2.14.2. */
-const isBefore = (version: string, other: string): boolean =>
-  version.localeCompare(other, 'en', { numeric: true }) < 0;
+const isBefore = (version: string, other: string): boolean => version.localeCompare(other, 'en', { numeric: true }) < 0;
 
 /**
  * Checks a version of nats-server for the advisory 2026-23, which concerns servers with accounts. Its fixed versions also contain the fix
