@@ -120,7 +120,8 @@ function toFields({ record, raw }: RawRecord, { hasQuotes, isPadded }: Dialect):
     if (!isPadded) return field || null;
     const text = trimSpaces(field);
     // The parser does not see a quote after several spaces.
-    return hasQuotes && /^".*"$/.test(text) ? text.slice(1, -1).replaceAll('""', '"') : text || null;
+    const inner = text.slice(1, -1).replaceAll('""', '"');
+    return hasQuotes && text === `"${inner.replaceAll('"', '""')}"` ? inner : text || null;
   });
 }
 

@@ -151,3 +151,11 @@ describe('a text', () => {
     await expect(read('a', { encoding: 'ansi' })).rejects.toThrow('"ansi" is not a known encoding');
   });
 });
+
+it('quotes after several spaces are removed only if they enclose the whole value', async () => {
+  const { items } = await readFiles({ 'x.csv': 'id, name\n1,  "a" or "b"\n2,  "a ""b"""\n' });
+  expect(items).toEqual([
+    { id: '1', name: '"a" or "b"' },
+    { id: '2', name: 'a "b"' },
+  ]);
+});
