@@ -19,12 +19,12 @@ export const liveInput: OpenInput = { idleMs: limits.deadlineMsMax, leaseMs: 60_
 const newline = 0x0a;
 
 /**
- * Yields the JSON text of each item as soon as its line is complete.
+ * Yields the JSON text of each item as soon as its line is complete. At the end, `note` gets the remarks about the input.
  * @throws UsageError after the items before the line that is not valid; any error of the stream.
  */
 export async function* readLiveItems(
   bytes: AsyncIterable<Uint8Array>,
-  format: FormatOptions & Partial<ReadOptions>,
+  { note, ...format }: FormatOptions & Partial<ReadOptions> & { readonly note?: (message: string) => void },
   name = standardInputName,
 ): AsyncGenerator<string, void> {
   const { itemBytesMax } = limits;
@@ -38,6 +38,7 @@ export async function* readLiveItems(
           if (item !== undefined) yield item;
         }
     }
+    for (const remark of options.summary.listRemarks()) note?.(remark);
   } catch (error) {
     throw error instanceof InputError ? new UsageError(error.message, { field: '--input', ...error.details }) : error;
   }

@@ -137,12 +137,12 @@ class Pipe {
   }
 
   async *#readItems(): AsyncGenerator<string, void> {
-    const { io } = this.context;
+    const { io, note } = this.context;
     const { upload } = this.piped;
     try {
       const own = upload?.liveItems?.();
       const format = own ? ({ format: 'ndjson' } as const) : upload?.liveFormat;
-      yield* readLiveItems(own ?? (io.stdin as Readable), format ?? { format: 'lines' });
+      yield* readLiveItems(own ?? (io.stdin as Readable), { format: 'lines', ...format, note });
     } catch (thrown) {
       // The result of `reduce` or `gather` would look complete, although items are missing.
       if (!this.hasItemResults) throw thrown;

@@ -56,6 +56,13 @@ export class InputSummary {
     this.#columns = shown;
   }
 
+  /** Returns the sentences about skipped lines, and about rows that are possibly not meant as items. */
+  listRemarks(): string[] {
+    const empty = this.#emptyLines === 1 ? '1 empty line is' : `${this.#emptyLines} empty lines are`;
+    const skipped = this.#emptyLines === 0 ? [] : [`${empty} skipped (write "" for an empty item)`];
+    return [...skipped, ...this.#remarks];
+  }
+
   toString(): string {
     if (this.#units.size === 0) return this.#name;
     const columns = this.#columns === undefined || this.#hasOtherColumns ? '' : ` (${this.#columns})`;
@@ -65,9 +72,7 @@ export class InputSummary {
       number === undefined
         ? ''
         : `; they are text, because ${number} would change as a number (--format ndjson reads numbers)`;
-    const empty = this.#emptyLines === 1 ? '1 empty line is' : `${this.#emptyLines} empty lines are`;
-    const skipped = this.#emptyLines === 0 ? [] : [`${empty} skipped (write "" for an empty item)`];
     const main = `${[...this.#units].join(' and ')} of ${source}${columns}${remark}`;
-    return [main, ...skipped, ...this.#remarks].join('; ');
+    return [main, ...this.listRemarks()].join('; ');
   }
 }
