@@ -113,6 +113,7 @@ export const table = {
   nats: { programs: ['nats-server'], apt: ['nats-server'] },
   postgres: { isMet: hasPostgres, apt: ['postgresql'] },
   bubblewrap: { programs: ['bwrap'], apt: ['bubblewrap'] },
+  'system-bubblewrap': { paths: ['/usr/bin/bwrap'], apt: ['bubblewrap'] },
   python: { programs: ['python3'], apt: ['python3'] },
   'system-python': { paths: ['/usr/bin/python3'], apt: ['python3'] },
   procps: { programs: ['ps', 'pgrep'], apt: ['procps'] },

@@ -42,7 +42,7 @@ export class RemoteSite {
   #broker: Mosquitto | undefined;
 
   constructor(labSlots = 1, { nodes = 1, slots = 1, detectors, labOpenFiles }: SiteOptions = {}) {
-    needs('mount', 'iproute', 'fuse');
+    needs('mount', 'iproute', 'fuse', 'system-bubblewrap');
     if (process.env['DAS_TEST_BUS'] === 'mqtt') needs('mosquitto');
     const { machines } = this;
     beforeAll(() => this.#createMachines());

@@ -65,7 +65,7 @@ export class SshSite {
 
   constructor(private readonly options: SiteOptions) {
     needsCluster();
-    needs('mount', 'iproute', 'fuse', 'ssh', 'bare-debian', 'mirror');
+    needs('mount', 'iproute', 'fuse', 'system-bubblewrap', 'ssh', 'bare-debian', 'mirror');
     beforeAll(() => this.#start());
     afterAll(() => Promise.all([this.laptop, ...this.#servers.values()].map((machine) => machine?.switchOff())));
     beforeEach(() => explainFailures(() => this.#readLogs()));
