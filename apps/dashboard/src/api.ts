@@ -1,7 +1,7 @@
 import { type HttpInit, type RequestAt, type Route, NodeClient, ProblemError } from '@das/api-client';
 import { type SessionView, type Submission, toHttpRequest } from '@das/contracts';
 import { QueryClient, useQuery } from '@tanstack/react-query';
-import { endSentence } from './format.js';
+import { capitalize, endSentence } from './format.js';
 import { parseExactJson } from './exact-json.js';
 import { deleteDrafts } from './stored-drafts.js';
 
@@ -105,8 +105,6 @@ export async function signOut(): Promise<void> {
   window.localStorage.removeItem(getSecretKey());
   window.location.reload();
 }
-
-const capitalize = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
 
 /** Returns whether a request can succeed if it is repeated. A request with status 4xx is itself wrong, so repeating it does not help. */
 const isTemporary = (error: Error): boolean =>

@@ -29,9 +29,13 @@ const hourFormat = new Intl.DateTimeFormat('en-GB', { weekday: 'short', hour: '2
 /** Formats the start of an hour in the time zone of the browser: `Wed 11:00`. */
 export const formatHour = (at: number): string => hourFormat.format(at).replace(',', '');
 
+/** A text that begins with the name of a file stays as it is. */
+export const capitalize = (text: string): string =>
+  /^\S+\.\w/.test(text) ? text : text.charAt(0).toUpperCase() + text.slice(1);
+
 /** Begins a text with a capital letter, and adds a full stop if it is missing. Messages of scripts and hints often have neither. */
 export const endSentence = (text: string): string => {
   const trimmed = text.trim();
-  const sentence = trimmed.charAt(0).toUpperCase() + trimmed.slice(1);
+  const sentence = capitalize(trimmed);
   return trimmed === '' || /[.!?:]$/.test(trimmed) ? sentence : `${sentence}.`;
 };

@@ -152,6 +152,6 @@ function createRowError({ name, hasQuotes, skippedLines }: RecordOptions, at: nu
   return new InputError(`${name}, line ${line} ${reason}`, {
     line,
     expected: hasOtherLength ? 'rows with the same number of fields as the first row' : 'a row of CSV',
-    hint: `correct the row, ${dialect}, or use --format lines to get each line as text`,
+    hint: `correct the row${hasOtherLength ? ' (remove it if it is a note)' : ''}, ${dialect}, or use --format lines to get each line as text`,
   });
 }

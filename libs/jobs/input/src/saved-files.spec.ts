@@ -46,6 +46,26 @@ describe('a table as people save it', () => {
     expect(await read(text, { header: true })).toHaveLength(3);
   });
 
+  it('is not read as lines because a cell has a line break', async () => {
+    const text = 'id,name,city\r\n1,"A\nB",C\r\n2,D,E\r\n';
+    const rows = [
+      { id: '1', name: 'A\nB', city: 'C' },
+      { id: '2', name: 'D', city: 'E' },
+    ];
+    expect(await read(text, {}, 'x.txt')).toEqual(rows);
+    const withTabs = text.replaceAll(',', '\t');
+    await expect(read(withTabs, {}, 'x.txt')).rejects.toMatchObject({
+      details: { hint: expect.stringContaining('--format csv --colsep tab') },
+    });
+    expect(await read(withTabs, { format: 'csv', delimiter: '\t' }, 'x.txt')).toEqual(rows);
+  });
+
+  it('names the delimiter that keeps the decimal commas of a single column', async () => {
+    const text = 'price\n1,50\n2,75\n';
+    await expect(read(text)).rejects.toMatchObject({ details: { hint: expect.stringContaining("--colsep ';'") } });
+    expect(await read(text, { delimiter: ';' })).toEqual([{ price: '1,50' }, { price: '2,75' }]);
+  });
+
   it('counts the skipped lines in an error', () =>
     expect(read(`Survey\n\n${table}3\n`, { skipRows: 2 })).rejects.toThrow('line 6 does not have'));
 

@@ -9,6 +9,10 @@ const shownCharsMax = 60;
 const showRow = ({ fields }: TopRow): string =>
   JSON.stringify(fields.filter(Boolean).join(', ').slice(0, shownCharsMax));
 
+/** A single column of numbers such as `1,50` looks like a title above two columns. */
+const hasDecimalComma = (first: TopRow, { fields }: TopRow): boolean =>
+  first.fields.length === 1 && /^[-+]?[\d.]+,\d+$/.test(fields.join());
+
 /**
  * Checks that the first row of a table is its header. `later` is another row that looks like one.
  * @throws InputError with the option that skips the rows above it.
@@ -28,7 +32,7 @@ export function checkHeaderRow(
     {
       line: first.line,
       expected: 'a first row with the names of all columns',
-      hint: `if row ${row.line} has the names, use ${skip}; if it has units, remove it; if it is an item, use --header on`,
+      hint: `if row ${row.line} has the names, use ${skip}; if it has units, remove it; if it is an item, use --header on${hasDecimalComma(first, row) ? "; if its comma is a decimal one, use --colsep ';'" : ''}`,
     },
   );
 }

@@ -51,8 +51,13 @@ export function detectFormats(file: FileHead): InputFormat[] {
   // If the first line is a JSON object, the format is NDJSON, even if a later line is damaged. That line is then reported as an error.
   if (first.startsWith('{')) return isJson(first) ? ['ndjson'] : [];
   if (lines.every(isJson)) return lines.some(changesAsNumber) ? ['lines'] : ['ndjson', 'lines'];
-  return looksLikeTable(lines) || looksLikeTitledTable(lines) ? ['csv', 'lines'] : ['lines'];
+  const rows = listLines({ ...file, head: joinQuotedLines(file.head) });
+  return [lines, rows].some((one) => looksLikeTable(one) || looksLikeTitledTable(one)) ? ['csv', 'lines'] : ['lines'];
 }
+
+/** A spreadsheet saves a cell with a line break in quotes. Replaces these breaks, so that each line is a row. */
+const joinQuotedLines = (head: string): string =>
+  head.replaceAll(/(?<![^\t,;\r\n])"(?:[^"]|"")*"(?![^\t,;\r\n])/g, (cell) => cell.replaceAll(/[\r\n]/g, ' '));
 
 /** Returns whether a line is a number that a script would get with other characters, such as `1.10` or `12e4`. Integers keep all digits. */
 export function changesAsNumber(line: string): boolean {

@@ -75,6 +75,7 @@ describe('a workbook', () => {
     await expect(read(file)).rejects.toMatchObject({ details: { hint } });
     await expect(read(file, { sheet: 'other' })).rejects.toMatchObject({ details: { hint } });
     expect(await read(file, { sheet: 'Data' })).toEqual(items);
+    expect(await read(file, { sheet: "'My notes'" })).toEqual(await read(file, { sheet: 'My notes' }));
   });
 
   it('with one column counts its empty cells', async () =>

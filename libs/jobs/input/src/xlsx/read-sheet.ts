@@ -61,7 +61,10 @@ const formatSheetHint = (sheets: readonly Sheet[]): string =>
     .join(' or ')}`;
 
 function findSheet({ archive, sheets }: Workbook, wanted: string): Sheet {
-  const found = sheets.find(({ name }) => name.toLowerCase() === wanted.toLowerCase());
+  // A form has no shell that would remove the quotes of the hint. The name of a sheet cannot begin with one.
+  const found = sheets.find(({ name }) =>
+    [name, quoteWord(name)].some((one) => one.toLowerCase() === wanted.toLowerCase()),
+  );
   if (found !== undefined) return found;
   throw new InputError(`${archive.name} has no sheet ${JSON.stringify(wanted)}`, { hint: formatSheetHint(sheets) });
 }

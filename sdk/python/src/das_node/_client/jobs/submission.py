@@ -58,8 +58,9 @@ def submit_job(
     headers = {**headers, 'Content-Type': f'multipart/form-data; boundary={key}', 'Idempotency-Key': key}
     try:
         view: JobView = json.loads(connection.request('POST', '/v1/jobs', [*body, f'--{key}--\r\n'.encode()], headers))
-    except NotReachable as error:
-        error.hint = '; '.join(filter(None, [error.hint, MAY_EXIST]))
+    except (NotReachable, Refused) as error:
+        if isinstance(error, NotReachable) or error.problem['status'] >= 500:
+            error.hint = '; '.join(filter(None, [error.hint, MAY_EXIST]))
         raise
     return view
 
