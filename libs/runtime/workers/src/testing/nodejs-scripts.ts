@@ -48,7 +48,7 @@ export default {
     if (item === 0) return { x: NaN };
     if (item === 1) return new Set([1, 2]);
     if (item === 2) {
-      let deep = [];
+      let deep = [null];
       for (let i = 0; i < 100_000; i += 1) deep = [deep];
       return deep;
     }
