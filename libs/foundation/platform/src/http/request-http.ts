@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { Agent, ClientRequest, IncomingMessage, RequestOptions } from 'node:http';
 import type { Socket } from 'node:net';
-import { type Duplex, PassThrough, type Readable, pipeline } from 'node:stream';
+import { Duplex, PassThrough, type Readable, pipeline } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import type { ConnectionOptions } from 'node:tls';
 import { yieldTurn } from '../waiting.js';
@@ -74,8 +74,12 @@ function useTunnel(
   { timeout = 0 }: RequestOptions,
   tls?: ConnectionOptions,
 ): RequestOptions {
-  const secure = (socket: Duplex): Socket =>
-    tls ? process.getBuiltinModule('node:tls').connect({ ...tls, socket }) : (socket as Socket);
+  const secure = (stream: Duplex): Socket => {
+    if (!tls) return stream as Socket;
+    // A request refuses a socket of the system that has unread bytes, and the server can answer the handshake at once.
+    const socket = Duplex.from({ readable: stream, writable: stream } as never);
+    return process.getBuiltinModule('node:tls').connect({ ...tls, socket });
+  };
   return {
     createConnection: (_, done) =>
       void open().then(
