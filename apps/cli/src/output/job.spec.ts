@@ -94,12 +94,17 @@ const listHints = (job: Partial<JobView>): string[] =>
 
 describe('the hint about the sandbox', () => {
   it.each(['ITEM_RAISED', 'SCRIPT_IMPORT', 'COMMAND_FAILED'])('follows the failure %s of a sandbox job', (code) =>
-    expect(listHints({ failure: { ...failure, code } })).toEqual([expect.stringContaining('add --include FILE')]),
+    expect(listHints({ failure: { ...failure, code, traceback: 'line 1' } })).toEqual([
+      expect.stringContaining('add --include FILE'),
+    ]),
   );
 
   it('follows the number of failed items, and does not lead to a mode that the cluster may refuse', () => {
     const items = { total: 3, final: true, committed: 0, failed: 3 };
-    const hints = listHints({ items, failure: { ...failure, hint: '3 items failed; this is the first' } });
+    const hints = listHints({
+      items,
+      failure: { ...failure, traceback: 'line 1', hint: '3 items failed; this is the first' },
+    });
     expect(hints).toEqual([expect.stringContaining('3 items failed'), expect.stringContaining('add --include FILE')]);
     expect(hints[1]).not.toContain('--no-sandbox');
   });
