@@ -82,7 +82,7 @@ async function resubmit(context: Context, client: ClusterClient, job: JobView, p
     ...program,
     spec: withCommandFields(program.spec, isCommand(program) ? fields : undefined),
   };
-  const machines = mode.narrowMachines?.(plan.machines, program) ?? plan.machines;
+  const machines = (await mode.narrowMachines?.(plan.machines, program)) ?? plan.machines;
   const jobRun = await JobRun.open(context, mode, { ...output, gnuOutput }, machines, named ? {} : job.hosts);
   const submitting = jobRun.submit({ retryOf: job.id, program: sent, input: undefined, spec });
   await jobRun.complete(submitting.then((accepted) => ({ job: accepted })));

@@ -61,7 +61,7 @@ export async function createManifest(
   const folder = earlier?.folder ?? io.cwd;
   const given = (spec['env'] ?? {}) as Variables;
   const variables = { ...readShellVariables(io), ...given };
-  const { code, codeFolder, shellText } = describeProgram(program, earlier);
+  const { code, codeFolder, shellText } = await describeProgram(program, earlier);
   // Only the file service uses these paths, but a wrong line must stop the submission.
   readSavedIncludes(getUserFolder(io.env));
   const include = [...(earlier?.grants.include ?? []), ...included];
@@ -98,13 +98,16 @@ export async function createManifest(
 }
 
 /** Like {@link findLackingProgram}, for a job that has no manifest yet. */
-export function predictLackingProgram(program: Program | undefined, source: ManifestSource): string | undefined {
+export async function predictLackingProgram(
+  program: Program | undefined,
+  source: ManifestSource,
+): Promise<string | undefined> {
   const { io, earlier } = source;
   const transfer = inheritTransfer(earlier?.transfer, source.transfer);
   if (transfer === undefined) return undefined;
   const folder = earlier?.folder ?? io.cwd;
   return findLackingProgram({
-    ...describeProgram(program, earlier),
+    ...(await describeProgram(program, earlier)),
     transfer,
     folder,
     variables: readShellVariables(io),
@@ -132,15 +135,15 @@ function readShellVariables({ env, callerVariables, callerNodeOptions }: Process
   return Object.fromEntries(entries.flatMap(([name, value]) => (name && value !== undefined ? [[name, value]] : [])));
 }
 
-function describeProgram(
+async function describeProgram(
   program: Program | undefined,
   earlier: LocalJobRecord | undefined,
-): Pick<LocalJobRecord, 'code' | 'codeFolder' | 'shellText'> {
+): Promise<Pick<LocalJobRecord, 'code' | 'codeFolder' | 'shellText'>> {
   if (program === undefined && earlier !== undefined) return earlier;
   if (program === undefined) throw new TypeError('a new job needs a program');
   const { language } = program.spec['code'] as { readonly language: Language };
   const { filename, bytes = Buffer.of() } = program.code;
-  const text = decodeSource(Buffer.from(bytes), filename, language);
+  const text = await decodeSource(Buffer.from(bytes), filename, language);
   const isCommand = hasTrait(language, 'runsCommand');
   const digest = createHash('sha256')
     .update(isCommand ? withUnixLines(text) : text)

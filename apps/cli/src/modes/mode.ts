@@ -33,7 +33,7 @@ export interface JobMode {
   /** For a resubmission: returns how the command of the old job runs. `stored` comes from the cluster. */
   recallCommand(stored: OldCommand | undefined): OldCommand | undefined;
   /** Returns the machines that can run the program. It is undefined for a resubmission with the old code. */
-  narrowMachines?(machines: MachinePlan, program: Program | undefined): MachinePlan;
+  narrowMachines?(machines: MachinePlan, program: Program | undefined): Promise<MachinePlan>;
   submit(client: ClusterClient, draft: Draft, submission: Submission): Promise<JobView>;
   /** The headers with which the client adds items to the submitted job. */
   readonly headers: Readonly<Record<string, string>>;

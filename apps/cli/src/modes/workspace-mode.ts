@@ -92,12 +92,12 @@ export class WorkspaceMode implements JobMode {
     return this.source.earlier?.code.command;
   }
 
-  narrowMachines(machines: MachinePlan, program: Program | undefined): MachinePlan {
+  async narrowMachines(machines: MachinePlan, program: Program | undefined): Promise<MachinePlan> {
     const { named } = machines;
     const { keepsInputs } = this.source.earlier?.transfer ?? this.source.transfer ?? {};
     // A local item would change and delete the real files.
     if (keepsInputs && named !== undefined && !named.listsOwn) return { ...machines, named: { ...named, ownSlots: 0 } };
-    const lacking = predictLackingProgram(program, this.source);
+    const lacking = await predictLackingProgram(program, this.source);
     if (lacking === undefined || named?.ownSlots === 0) return machines;
     this.note(`this machine lacks ${lacking}, so only the hosts run items`);
     return { ...machines, named: { targets: [], ...named, ownSlots: 0 } };

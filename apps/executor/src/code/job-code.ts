@@ -185,7 +185,7 @@ function callOnce(...acts: ReadonlyArray<() => void>): () => void {
 /** Returns the text of the entry. @throws Fault CODE_INVALID if the bundle does not list the file. */
 async function readEntryText({ readBytes }: BundleLease, entry: string, language: Language): Promise<string> {
   try {
-    return decodeSource(await readBytes(entry), entry, language);
+    return await decodeSource(await readBytes(entry), entry, language);
   } catch (error) {
     throw error instanceof InvalidBundleError ? toInvalidCodeFault(error) : error;
   }

@@ -150,7 +150,9 @@ class MultipartReader {
     const given = spec?.text === undefined ? {} : parseJson(spec.text, 'spec');
     if (typeof given !== 'object' || given === null || Array.isArray(given)) return given;
     const withInput = hasInput && !('input' in given) ? { ...given, input: { format: 'auto' } } : given;
-    return code === undefined ? withInput : { ...withInput, code: mergeCode('code' in given ? given.code : {}, code) };
+    return code === undefined
+      ? withInput
+      : { ...withInput, code: await mergeCode('code' in given ? given.code : {}, code) };
   }
 
   async readArchive(): Promise<Uint8Array | undefined> {
@@ -253,7 +255,7 @@ function createParser(request: Request): BusboyInstance {
   }
 }
 
-function mergeCode(code: unknown, part: SmallPart): object {
+async function mergeCode(code: unknown, part: SmallPart): Promise<object> {
   const given = typeof code === 'object' && code !== null ? code : {};
   // A command has both: its text, and an archive or a bundle with the files that it uses.
   if ((part.source === undefined ? 'bundle' : 'text') in given)
@@ -262,7 +264,7 @@ function mergeCode(code: unknown, part: SmallPart): object {
   if (part.source === undefined) return named;
   const { filename, language } = named as Readonly<Record<string, unknown>>;
   const [name = 'job.py', kind] = [filename, language].map((value) => (typeof value === 'string' ? value : undefined));
-  return { ...named, text: decodeSource(part.source, name, kind) };
+  return { ...named, text: await decodeSource(part.source, name, kind) };
 }
 
 const createInvalidFault = (message: string, expected: string): Fault =>

@@ -1,6 +1,5 @@
 import { isAscii, isUtf8 } from 'node:buffer';
 import { Fault, detectLanguage, defaultLanguage, hasTrait } from '@das/contracts';
-import iconv from 'iconv-lite';
 
 /** Matches the comment in which a Python source declares its encoding (PEP 263). Python reads this comment only in the first two lines. */
 const codingLine = /^[ \t\f]*#.*?coding[:=][ \t]*([-\w.]+)/;
@@ -15,7 +14,7 @@ const headBytes = 4_096;
  * Decodes a script. A Python source can declare its encoding. All other languages use UTF-8. A byte order mark is kept.
  * @throws Fault SCRIPT_SYNTAX if the bytes of a Python source are not valid in its encoding.
  */
-export function decodeSource(bytes: Buffer, filename: string, language?: string): string {
+export async function decodeSource(bytes: Buffer, filename: string, language?: string): Promise<string> {
   if (!hasTrait(language ?? detectLanguage(filename) ?? defaultLanguage, 'declaresEncoding'))
     return bytes.toString('utf8');
   const encoding = findEncoding(bytes);
@@ -23,15 +22,17 @@ export function decodeSource(bytes: Buffer, filename: string, language?: string)
     if (isUtf8(bytes)) return bytes.toString('utf8');
     throw createEncodingFault(bytes, filename, encoding ?? 'UTF-8');
   }
-  const text = decodeDeclared(bytes, encoding);
+  const text = await decodeDeclared(bytes, encoding);
   if (text.includes(replacement)) throw createEncodingFault(bytes, filename, encoding);
   return text;
 }
 
 /** The library follows browsers, which read ASCII and Latin-1 as Windows-1252. Python does not. */
-function decodeDeclared(bytes: Buffer, encoding: string): string {
+async function decodeDeclared(bytes: Buffer, encoding: string): Promise<string> {
   if (/^(?:us[-_])?ascii$/i.test(encoding)) return isAscii(bytes) ? bytes.toString('latin1') : replacement;
   if (/^(?:latin|l|iso[-_]?8859)[-_]?1$/i.test(encoding)) return bytes.toString('latin1');
+  // Its tables would delay each command.
+  const { default: iconv } = await import('iconv-lite');
   return iconv.encodingExists(encoding) ? iconv.decode(bytes, encoding) : replacement;
 }
 

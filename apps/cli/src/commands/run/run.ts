@@ -32,7 +32,7 @@ export async function run(given: Context<RunFlags>, _: string, typed: readonly s
   const mode = await chooseMode(context, plan.mode, program.script);
   const found = await mode.resolveProgram(words, program);
   const code = gnuOutput ? requireCommand(found) : found;
-  const machines = mode.narrowMachines?.(plan.machines, code) ?? plan.machines;
+  const machines = (await mode.narrowMachines?.(plan.machines, code)) ?? plan.machines;
   const request = { spec, items, script: program.script, acceptsChanges: plan.mode.yes };
   const jobRun = await JobRun.open(context, mode, { ...output, gnuOutput }, machines);
   await jobRun.complete(submitRun(jobRun, request, code, named));
