@@ -61,6 +61,8 @@ const clientOptions: IClientOptions = {
 /** The reason codes of CONNACK that another try does not change. MQTT 3 brokers send the code 1. */
 const refusals: Readonly<Record<number, MqttConnectError['kind']>> = {
   0x01: 'unsuitable',
+  // The library also uses this code for a reply that it cannot parse.
+  0x81: 'protocol',
   0x84: 'unsuitable',
   0x86: 'credentials',
   0x87: 'credentials',
