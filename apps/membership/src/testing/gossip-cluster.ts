@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -38,6 +39,8 @@ import { type GossipNetwork, type GossipBinding, PortInUseError } from '../gossi
 import { createMembershipService } from '../service.js';
 
 const stepMs = 10;
+const files = process.getBuiltinModule('node:fs/promises');
+const { readFile } = files;
 export const someKey = (seed: number): string => Buffer.alloc(32, seed).toString('base64');
 
 /** Returns a node announcement whose subscriber gets the messages to all nodes. */
@@ -87,6 +90,10 @@ export class GossipCluster implements GossipNetwork {
   }
 
   async begin(): Promise<this> {
+    // Node.js lists no resource for this function, so `pass` could not stop the clocks for it.
+    Object.assign(files, {
+      readFile: (...args: Parameters<typeof readFileSync>) => Promise.try(readFileSync, ...args),
+    });
     this.#folder = await mkdtemp(join(tmpdir(), 'das-gossip-'));
     const kinds = {
       joined: memberJoined,
@@ -110,6 +117,7 @@ export class GossipCluster implements GossipNetwork {
     for (const service of this.#replaced) await this.during(service.close());
     await Promise.all(this.#others.map((other) => other.shutdown()));
     await this.bus.close();
+    Object.assign(files, { readFile });
     await rm(this.#folder, { recursive: true, force: true });
   }
 
@@ -189,7 +197,8 @@ export class GossipCluster implements GossipNetwork {
     for (let passed = 0; passed < ms; passed += stepMs) {
       this.time.advance(stepMs);
       await this.clock.advanceAsync(stepMs);
-      while (process.getActiveResourcesInfo().some((name) => /^(FSReq|FileHandle)/.test(name))) await flushPromises();
+      while (process.getActiveResourcesInfo().some((name) => /^(FSReq|FileHandle|CloseReq)/.test(name)))
+        await flushPromises();
     }
   }
   async until(holds: () => boolean | Promise<boolean>, withinMs: number): Promise<number> {
