@@ -389,7 +389,7 @@ export const folders = {
     telemetry: [],
   },
   'sdk/typescript': { pool: [], node: ['pool'], nest: ['pool', 'node'] },
-  'libs/jobs/input': { core: [] },
+  'libs/jobs/input': { core: [], xlsx: ['core'] },
   'libs/jobs/bundles': { core: [], archive: ['core'], cache: ['core'], folder: ['core'] },
   'libs/jobs/objects': {
     ports: [],
