@@ -64,10 +64,10 @@ export async function createTransferHost(
   const worker = { place, gone, alive: true, process: { signal: () => undefined }, readLimitHits: async () => ({}) };
   const copy = getTransferRoot(place.folder) + machines.folder;
   const shell = (line: string): string =>
-    execFileSync('bash', ['-ec', line], { cwd: machines.folder }).toString('latin1');
+    execFileSync('bash', ['--norc', '-ec', line], { cwd: machines.folder }).toString('latin1');
   const loop = (items: readonly Item[], cwd = machines.folder) => {
     const lines = items.map((item, at) => `(${renderer.formatCommand(JSON.stringify(item), at + 1)})`);
-    return spawnSync('bash', ['-c', lines.join('\n')], {
+    return spawnSync('bash', ['--norc', '-c', lines.join('\n')], {
       cwd,
       env: { ...process.env, ...variables },
       encoding: 'latin1',
