@@ -18,6 +18,8 @@ const killRoundsMax = 25;
 const exitMs = 200;
 /** Interrupted tests get this time to clean up (ms). */
 const interruptGraceMs = 5_000;
+/** npm and tsc keep this cache in the temporary folder on purpose, and several tests run them. The product does not use it. */
+const compileCache = 'node-compile-cache';
 const interrupts = ['SIGINT', 'SIGTERM', 'SIGHUP'];
 
 function kill(pid, signal) {
@@ -116,7 +118,7 @@ export class Scratch {
     this.stalls?.stop();
     for (const pid of this.#groups.values()) kill(-pid, 'SIGINT');
     const running = await findLeftovers({ ...this.#run, graceMs });
-    const files = readdirSync(this.#run.temp);
+    const files = readdirSync(this.#run.temp).filter((name) => name !== compileCache);
     // A server with a cleared environment is found only after its parent has died.
     for (let round = 0; round < killRoundsMax; round += 1) {
       const found = [...(await findLeftovers({ ...this.#run, graceMs: 0 })), ...(this.stalls?.listProcesses() ?? [])];
