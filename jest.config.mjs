@@ -3,7 +3,7 @@ export default {
   preset: './jest.preset.mjs',
   projects: [
     '<rootDir>/{apps,examples,libs,sdk,tools}/*/jest.config.mjs',
-    '<rootDir>/libs/*/*/jest.config.mjs',
+    '<rootDir>/{libs,extensions}/*/*/jest.config.mjs',
     '<rootDir>/e2e/jest.config.mjs',
   ],
   // Many files start servers or whole clusters, so a worker for each core would overload the machine.

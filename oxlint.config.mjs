@@ -103,7 +103,7 @@ export default {
     // Most regular expressions process text from outside. An expression that backtracks can block the whole process. Tests and tools process
     // only their own text, so they are exempt.
     {
-      files: ['{apps,libs,libs/*,sdk,tools}/*/{src,nodejs}/**/*.{ts,js,mjs}'],
+      files: ['{apps,libs,libs/*,extensions/*,sdk,tools}/*/{src,nodejs}/**/*.{ts,js,mjs}'],
       excludeFiles: testFiles,
       rules: {
         'regexp/no-super-linear-backtracking': ['error', { report: 'potential' }],

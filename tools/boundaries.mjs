@@ -2,7 +2,7 @@
 // tests them.
 
 /**
- * The groups of libraries that each group may import, besides itself. A group of libraries is a folder of `libs/`, and the six services form
+ * The groups of libraries that each group may import, besides itself. A group of libraries is a folder of `libs/` or `extensions/`, and the six services form
  * the group `services`. Each of these projects has its group as the Nx tag `group:NAME`. Other projects may import every group.
  */
 export const groups = {
@@ -20,7 +20,7 @@ const serviceProject = /^apps\/(membership|election|job-splitter|executor|result
 
 /** Returns the group of a project, or undefined if it has none. */
 export const findGroup = (project) =>
-  serviceProject.test(project) ? 'services' : /^libs\/([^/]+)\//.exec(project)?.[1];
+  serviceProject.test(project) ? 'services' : /^(?:libs|extensions)\/([^/]+)\//.exec(project)?.[1];
 
 /** Packages that all projects except `kernel` and `contracts` may use. */
 const common = ['@nestjs/*', 'reflect-metadata', 'rxjs', 'zod', 'lru-cache', 'p-limit'];
@@ -90,22 +90,22 @@ export const projects = {
   'libs/jobs/executor-core': { das: ['kernel', 'contracts', 'atomic-fs'], npm: ['zod'], node: true },
   'libs/runtime/sandbox': { das: ['kernel', 'contracts', 'platform'], npm: ['zod'], node: true },
   'libs/clients/private-files': { das: ['kernel', 'platform', 'bundles'], npm: [], node: true },
-  'libs/workspace/local-workspaces': {
+  'extensions/workspace/local-workspaces': {
     das: ['kernel', 'contracts', 'platform', 'atomic-fs', 'bundles', 'executor-core'],
     npm: ['zod', 'lru-cache', 'minimatch'],
     node: true,
   },
-  'libs/workspace/path-rules': {
+  'extensions/workspace/path-rules': {
     das: ['kernel', 'contracts', 'platform', 'private-files', 'local-workspaces'],
     npm: ['zod', 'minimatch'],
     node: true,
   },
-  'libs/workspace/transfer-folders': {
+  'extensions/workspace/transfer-folders': {
     das: ['kernel', 'contracts', 'private-files', 'local-workspaces', 'path-rules'],
     npm: [],
     node: false,
   },
-  'libs/workspace/file-service': {
+  'extensions/workspace/file-service': {
     das: [
       'kernel',
       'contracts',
@@ -120,12 +120,12 @@ export const projects = {
     npm: ['zod', 'lru-cache', 'minimatch', 'unbash'],
     node: true,
   },
-  'libs/workspace/mount': {
+  'extensions/workspace/mount': {
     das: ['kernel', 'contracts', 'platform', 'sandbox'],
     npm: ['zod', 'lru-cache'],
     node: true,
   },
-  'libs/workspace/workspace-executor': {
+  'extensions/workspace/workspace-executor': {
     das: [
       ...services,
       'store-client',
@@ -302,7 +302,7 @@ export const projects = {
 /** The folder of each library, by its name without `@das/`. */
 export const libraries = Object.fromEntries(
   Object.keys(projects)
-    .filter((project) => project.startsWith('libs/'))
+    .filter((project) => /^(?:libs|extensions)\//.test(project))
     .map((project) => [project.split('/').at(-1), project]),
 );
 
@@ -428,11 +428,11 @@ export const folders = {
     modes: ['core', 'launch', 'fork-server'],
   },
   'libs/clients/private-files': { core: [] },
-  'libs/workspace/local-workspaces': { core: [], machine: ['core'], manifests: ['core', 'machine'] },
-  'libs/workspace/path-rules': { core: [] },
-  'libs/workspace/transfer-folders': { core: [] },
-  'libs/workspace/file-service': { core: [], stream: [], service: ['core'] },
-  'libs/workspace/workspace-executor': {
+  'extensions/workspace/local-workspaces': { core: [], machine: ['core'], manifests: ['core', 'machine'] },
+  'extensions/workspace/path-rules': { core: [] },
+  'extensions/workspace/transfer-folders': { core: [] },
+  'extensions/workspace/file-service': { core: [], stream: [], service: ['core'] },
+  'extensions/workspace/workspace-executor': {
     core: [],
     remote: ['core'],
     environments: ['remote'],

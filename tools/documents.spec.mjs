@@ -22,7 +22,7 @@ const sources = listFiles('*.ts', '*.mts', '*.mjs', '*.py', '*.go', '*.yml');
  * Matches a path that starts at the root folder, such as `libs/jobs/store-core/src/core`. Texts with placeholders, such as `libs/<name>/src`, also
  * match, but the test ignores them.
  */
-const paths = /(?<![\w/.@-])(?:apps|bench|docs|e2e|examples|infra|libs|tools)\/[\w./<>*{}-]*\w/g;
+const paths = /(?<![\w/.@-])(?:apps|bench|docs|e2e|examples|extensions|infra|libs|tools)\/[\w./<>*{}-]*\w/g;
 const links = /\]\((?!https?:|mailto:)([^)#\s]*)(?:#([^)\s]+))?\)/g;
 const comments = /(?:^|\s)(?:\/\/|\/?\*+|#) .*/gm;
 const commentReferences = /(?<![\w/.@-])(docs\/[\w./-]*\w)(?:#([\w-]*\w))?/g;
@@ -57,7 +57,7 @@ it('every package has a description', () => {
 it('the map in architecture.md links to every project', () => {
   const page = read('docs/internals/architecture.md');
   const projects = listFiles(
-    ...['apps', 'libs', 'libs/*', 'sdk', 'tools'].map((folder) => `:(glob)${folder}/*/package.json`),
+    ...['apps', 'libs', 'libs/*', 'extensions/*', 'sdk', 'tools'].map((folder) => `:(glob)${folder}/*/package.json`),
   );
   const missing = projects.map(dirname).filter((project) => !page.includes(`(../../${project}/README.md)`));
   assert.deepEqual(missing, []);

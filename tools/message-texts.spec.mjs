@@ -70,9 +70,13 @@ const searches = [
 const isSearch = (line) => !/^\s*(?:\/\/|\/?\*|#\s)/.test(line) && searches.some((search) => search.test(line));
 
 function listProductFiles() {
-  const files = execFileSync('git', ['ls-files', '--cached', '--others', '--exclude-standard', 'apps', 'libs', 'sdk'], {
-    cwd: root,
-  });
+  const files = execFileSync(
+    'git',
+    ['ls-files', '--cached', '--others', '--exclude-standard', 'apps', 'libs', 'extensions', 'sdk'],
+    {
+      cwd: root,
+    },
+  );
   const isProduct = (file) => /\.(?:tsx?|mjs|py)$/.test(file) && !/\.spec\.|\/(?:tests|testing|_vendor)\//.test(file);
   return files
     .toString()

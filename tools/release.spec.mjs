@@ -128,7 +128,7 @@ test('the sources use nothing that the bundle lacks', () => {
     return spawnSync('git', ['grep', '-lP', pattern, '--', ...paths], { cwd: root, encoding: 'utf8' }).stdout;
   };
   assert.equal(
-    find(String.raw`import\.meta|__dirname`, 'apps', 'libs'),
+    find(String.raw`import\.meta|__dirname`, 'apps', 'libs', 'extensions'),
     'libs/foundation/kernel/src/installation.ts\n',
   );
   // Clients get only the routes of `api` (vite.config.mjs).

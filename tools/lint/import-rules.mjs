@@ -84,7 +84,7 @@ export const productRules = [
   ...Object.entries(projects).flatMap(limitProject),
   ...limitProject([page.project, page]),
   ...Object.entries(projects)
-    .filter(([project]) => project.startsWith('libs/'))
+    .filter(([project]) => Object.values(libraries).includes(project))
     .flatMap(limitCore),
   ...Object.entries(folders).flatMap(limitFolders),
   ...Object.entries(extensions).flatMap(limitExtension),

@@ -15,11 +15,11 @@ const options = {
 };
 const resolution = { exportsFields: ['exports'], conditionNames: ['import', 'require', 'node', 'default'] };
 
-const files = globSync('{apps,bench,e2e,libs,sdk,tools}/**/*.{ts,tsx,mjs,cjs}', {
+const files = globSync('{apps,bench,e2e,extensions,libs,sdk,tools}/**/*.{ts,tsx,mjs,cjs}', {
   ignore: '**/{dist,node_modules}/**',
 });
 const isProduct = (file) =>
-  /^(?:apps|libs|libs\/[^/]+|sdk|tools)\/[^/]+\/src\//.test(file) && !new RegExp(testPath).test(file);
+  /^(?:apps|libs|(?:libs|extensions)\/[^/]+|sdk|tools)\/[^/]+\/src\//.test(file) && !new RegExp(testPath).test(file);
 
 async function check(entries, forbidden) {
   const { output, exitCode } = await cruise(entries, { ...options, ruleSet: { forbidden } }, resolution);

@@ -87,7 +87,7 @@ export const purityRules = [
     rules: { 'no-restricted-globals': ['error', ...forbidGlobals(allGlobals, usePort)] },
   },
   {
-    files: ['libs/*/*/src/core/**/*.ts'],
+    files: ['{libs,extensions}/*/*/src/core/**/*.ts'],
     excludeFiles: testFiles,
     rules: {
       'no-restricted-imports': limitValues('^@das/contracts(?:/|$)', coreValues, 'A core must not import schemas.'),

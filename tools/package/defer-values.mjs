@@ -2,7 +2,7 @@
 
 /** Rolldown writes the path of each module before its code. */
 const moduleComment = /^\/\/ (\S+\.[cm]?js)$/gm;
-const isOwn = (path) => /^(?:apps|libs|sdk)\//.test(path);
+const isOwn = (path) => /^(?:apps|libs|extensions|sdk)\//.test(path);
 
 /** Calls `visit` for a node and for all nodes below it, each with its parent and its key there. */
 function walk(node, visit, parent, key) {

@@ -25,7 +25,7 @@ const files = [
   // `npm run docs` installs the packages of the site there.
   '!docs/node_modules',
   'apps/job-splitter/proto/*.proto',
-  'libs/*/*/python/**/*.py',
+  '{libs,extensions}/*/*/python/**/*.py',
   'libs/runtime/workers/nodejs/*.{mjs,cjs,d.ts}',
   'libs/launcher/binary-installer/lock.json',
   'libs/launcher/ssh/scripts/*',

@@ -7,7 +7,7 @@ import {
   settingPlaces,
   softwarePlaces,
 } from '../../libs/clients/private-files/dist/core/home-places.js';
-import { tempCaches } from '../../libs/workspace/mount/dist/temp-files.js';
+import { tempCaches } from '../../extensions/workspace/mount/dist/temp-files.js';
 import { joinBlocks } from './markdown.mjs';
 
 const sections = [

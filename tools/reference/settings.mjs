@@ -56,7 +56,7 @@ const schemas = [
   await load('job-splitter/dist/grpc/grpc.config', 'grpcConfig'),
   await load('job-splitter/dist/leader/leader.config', 'leaderConfig'),
   await load('executor/dist/config', 'executorConfig'),
-  await load('../libs/workspace/workspace-executor/dist/config', 'workspaceConfig'),
+  await load('../extensions/workspace/workspace-executor/dist/config', 'workspaceConfig'),
   await load('membership/dist/config', 'membershipConfig'),
   await load('election/dist/config', 'electionConfig'),
   await load('telemetry/dist/config', 'telemetryConfig'),

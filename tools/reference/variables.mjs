@@ -1,14 +1,14 @@
-// Generates docs/reference/variables.md from the lists of libs/workspace/local-workspaces.
+// Generates docs/reference/variables.md from the lists of extensions/workspace/local-workspaces.
 import {
   notedVariables,
   plainVariables,
   sessionVariables,
-} from '../../libs/workspace/local-workspaces/dist/core/environment/session-variables.js';
-import { basicVariables } from '../../libs/workspace/local-workspaces/dist/core/environment/basic-variables.js';
+} from '../../extensions/workspace/local-workspaces/dist/core/environment/session-variables.js';
+import { basicVariables } from '../../extensions/workspace/local-workspaces/dist/core/environment/basic-variables.js';
 import {
   harmlessVariables,
   secretWords,
-} from '../../libs/workspace/local-workspaces/dist/core/environment/harmless-variables.js';
+} from '../../extensions/workspace/local-workspaces/dist/core/environment/harmless-variables.js';
 import { joinBlocks } from './markdown.mjs';
 
 const formatNames = (names) => `\`${names.replaceAll(' ', '`, `')}\``;

@@ -4,8 +4,8 @@ import { serviceNames } from '@das/contracts';
 import { startProcess } from '../support/command-line.js';
 import { repository } from '../support/harness.js';
 
-/** The groups of libraries that the six services must not need. */
-const deletedGroups = ['libs/workspace', 'libs/launcher'];
+/** The six services must need neither this group of libraries nor the folder `extensions`. */
+const deletedGroups = ['libs/launcher'];
 
 /** Copies the sources into `folder` without the deleted groups, and builds the six services there. @throws Error if the build fails. */
 export async function buildStandaloneCopy(folder: string): Promise<void> {

@@ -57,9 +57,9 @@ const startFiles = ['das.js', 'node.js', 'archive-worker.js'];
 const copied = [
   'libs/runtime/sandbox/python',
   'libs/runtime/workers/python',
-  'libs/workspace/local-workspaces/python',
-  'libs/workspace/file-service/python',
-  'libs/workspace/mount/python',
+  'extensions/workspace/local-workspaces/python',
+  'extensions/workspace/file-service/python',
+  'extensions/workspace/mount/python',
   'libs/runtime/workers/nodejs',
 ];
 const copiedOfOldest = [
@@ -124,7 +124,7 @@ export class Installation {
     mkdirSync(dist, { recursive: true });
     for (const [name, text] of files) writeFileSync(join(dist, name), text);
     for (const path of linked) symlinkSync(join(clone, path), join(this.folder, path));
-    rmSync(join(this.folder, 'libs'), { force: true, recursive: true });
+    for (const path of ['libs', 'extensions']) rmSync(join(this.folder, path), { force: true, recursive: true });
     for (const path of folders) cpSync(join(clone, path), join(this.folder, path), { recursive: true });
   }
 

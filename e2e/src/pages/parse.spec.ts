@@ -57,7 +57,17 @@ describe('the command line accepts the commands and options of', () => {
   it('the messages of the product', async () => {
     // A hint has one of these beginnings. Few other texts do, and `prose` lists them.
     const hint = '(`|<code>|command: |(run|with|see|until|and) )\\Kdas( [a-z][a-z-]*)+';
-    const paths = ['apps', 'libs', 'sdk', 'infra', 'examples', 'docker-compose.yml', ':!*.md', ':!*.spec.ts'];
+    const paths = [
+      'apps',
+      'libs',
+      'extensions',
+      'sdk',
+      'infra',
+      'examples',
+      'docker-compose.yml',
+      ':!*.md',
+      ':!*.spec.ts',
+    ];
     const found = execFileSync('git', ['grep', '-IhoP', hint, '--', ...paths], { cwd: repository, encoding: 'utf8' });
     const prose = /^das (as|cannot|is|renew|systemd|alloc cannot)\b/;
     const errors = await checkTexts([...new Set(found.split('\n'))].filter((text) => !prose.test(text)));

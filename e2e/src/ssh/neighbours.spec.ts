@@ -32,9 +32,9 @@ describe('two hosts with one home', () => {
     const { laptop } = site;
     const [old] = await listBuilds();
     const upgrade = `das down; mkdir -p new/libs new/node_modules/@swc; cd /home/.clone
-      cp -r --parents package.json libs/launcher/binary-installer/lock.json $(sed s,^,dist/, dist/files) dist/files libs/*/*/python libs/runtime/workers/nodejs libs/launcher/ssh/scripts ~/new
+      cp -r --parents package.json libs/launcher/binary-installer/lock.json $(sed s,^,dist/, dist/files) dist/files libs/*/*/python extensions/*/*/python libs/runtime/workers/nodejs libs/launcher/ssh/scripts ~/new
       cp -r --parents node_modules/acorn node_modules/cjs-module-lexer node_modules/@typescript/old/package.json node_modules/@typescript/old/lib/typescript.js ~/new
-      echo '# newer' >>~/new/libs/workspace/mount/python/mount.py`;
+      echo '# newer' >>~/new/extensions/workspace/mount/python/mount.py`;
     await laptop.run(`${upgrade}; cd ~/work; node ~/new/dist/das.js node add 1/m2 1/m3`);
     expect(await listBuilds()).toEqual(expect.arrayContaining([old, expect.not.stringContaining(old!)]));
     expect(await laptop.run('cd work; das run -S 0/:,1/m2 cat ::: name', 'amy')).toBe('amy');

@@ -17,7 +17,7 @@ it('passes the tests of reads, writes and connections in a mount', async () => {
     `${addNodeJs}
     mkdir -p ${clone}
     mount /dev/vdc ${clone}
-    cd ${clone}/libs/workspace/mount
+    cd ${clone}/extensions/workspace/mount
     node ../../../node_modules/jest/bin/jest.js --runInBand --runTestsByPath ${files.join(' ')} 2>&1`,
     'root',
   );

@@ -50,7 +50,7 @@ const listAttributes = (text: string): string[] =>
 
 const install = (name: string): string => `mkdir -p ${name}/dist; cp "$CLONE"/{das,package.json} ${name}
   (cd "$CLONE/dist"; xargs cp --parents -t ~/${name}/dist < files)
-  ln -s "$CLONE"/{apps,libs,sdk,node_modules} ${name}`;
+  ln -s "$CLONE"/{apps,libs,extensions,sdk,node_modules} ${name}`;
 
 beforeAll(async () => {
   await writeFiles(folder, {

@@ -60,7 +60,7 @@ export function listDeclarations() {
 /** Returns for each service the names of the messages that it `handles` and `sends`. `every-service` has those that all six share. */
 export function listUses() {
   const findUses = (...entries) => findMessageUses(entries.flatMap((entry) => listModules(join(root, entry))));
-  const extensions = { executor: ['libs/workspace/workspace-executor/dist/workspace.module.js'] };
+  const extensions = { executor: ['extensions/workspace/workspace-executor/dist/workspace.module.js'] };
   const findOwn = (service) => findUses(`apps/${service}/dist/service.js`, ...(extensions[service] ?? []));
   return new Map([
     ...contracts.serviceNames.map((service) => [service, findOwn(service)]),

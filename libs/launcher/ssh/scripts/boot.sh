@@ -170,7 +170,7 @@ END
   }
   # SETUP may have made sh export every variable.
   set +a
-  # Items that use the programs of this host get all its settings. libs/workspace/workspace-executor/src/environments/login-variables.ts reads this text.
+  # Items that use the programs of this host get all its settings. extensions/workspace/workspace-executor/src/environments/login-variables.ts reads this text.
   das_login=$(env -0 | base64):$das_interactive:$das_problem
   for name in $das_settings; do eval "[ \"\${$name-}\" != \"\$das_old_$name\" ]" || unset "$name"; done
   # Node.js would reserve 10 GB of addresses for WebAssembly.

@@ -28,7 +28,7 @@ export interface Archive {
 /** The folders that a worker reads, apart from the bundle. The package and a clone both have them. */
 const foldersOfWorker = [
   ...['sandbox', 'workers'].map((project) => `libs/runtime/${project}/python`),
-  ...['local-workspaces', 'file-service', 'mount'].map((project) => `libs/workspace/${project}/python`),
+  ...['local-workspaces', 'file-service', 'mount'].map((project) => `extensions/workspace/${project}/python`),
   'libs/runtime/workers/nodejs',
   'libs/launcher/ssh/scripts',
   'node_modules/acorn',

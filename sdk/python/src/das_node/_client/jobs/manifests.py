@@ -1,7 +1,7 @@
 """The manifests of workspace jobs. A manifest is a private file that shows the nodes of this user who wants the job.
 
 Only `das` knows the format. One process of `das keep-manifests` writes the manifests of this program, and serves the files
-of its jobs to other machines. It cancels them when this program ends. libs/workspace/local-workspaces/src/manifests/schema.ts defines the
+of its jobs to other machines. It cancels them when this program ends. extensions/workspace/local-workspaces/src/manifests/schema.ts defines the
 requests.
 """
 
