@@ -64,6 +64,7 @@ export {
   nodeFilterSchema,
 } from './nodes/filter.js';
 export { takePage } from './values/pages.js';
+export * from './values/extension.js';
 export * from './values/job-mode.js';
 export * from './values/node-statistics.js';
 export * from './values/remote/remote-progress.js';
