@@ -1,4 +1,4 @@
-import { ClusterClient, Condition, abandonJob, hasCode } from '@das/api-client';
+import { ClusterClient, Condition, abandonJob, submitUnderKey } from '@das/api-client';
 import { type JobView, api } from '@das/contracts';
 import type { Cancel, Clock } from '@das/kernel';
 import { SystemClock } from '@das/platform/clock';
@@ -168,17 +168,6 @@ export class Connection extends ClusterClient {
   /** Creates one job, even if several nodes get the request. @throws ProblemError, NoClusterError; see {@link markUncertain}. */
   async submit({ body, key = createKey(), retryOf, headers }: JobRequest, signal: AbortSignal): Promise<JobView> {
     void this.discover();
-    const options = { upload: body as FormData, headers: { ...headers, 'idempotency-key': key } };
-    const send = (late: AbortSignal): Promise<JobView> =>
-      retryOf === undefined
-        ? this.call(api.submitJob, {}, { ...options, signal: late })
-        : this.call(api.retryJob, { job: retryOf }, { ...options, signal: late });
-    return this.#repeatWhileRefused(send, signal).catch((thrown: unknown) => {
-      throw markUncertain(thrown, key);
-    });
-  }
-
-  async #repeatWhileRefused(send: (signal: AbortSignal) => Promise<JobView>, signal: AbortSignal): Promise<JobView> {
     // The request outlives the signal for a moment. Otherwise the caller could not cancel a job that is already created.
     const late = new AbortController();
     let cancel = (): void => undefined;
@@ -187,16 +176,23 @@ export class Connection extends ClusterClient {
     };
     signal.throwIfAborted();
     signal.addEventListener('abort', abortLater);
+    let keyTries = 0;
     try {
-      for (let keyTries = 0; ;) {
-        const job = await send(late.signal).catch((thrown: unknown) => {
-          // A busy node makes progress, so the submission waits for as long as it takes.
-          if (hasCode(thrown, 'NODE_BUSY')) return late.signal.throwIfAborted();
-          if (!hasCode(thrown, 'IDEMPOTENCY_KEY_IN_USE') || ++keyTries === keyTriesMax) throw thrown;
-        });
-        if (job !== undefined) return job;
-        await this.pause(1_000);
-      }
+      return await submitUnderKey(this, key, {
+        send: (keyed) => {
+          const options = { upload: body as FormData, headers: { ...headers, ...keyed }, signal: late.signal };
+          return retryOf === undefined
+            ? this.call(api.submitJob, {}, options)
+            : this.call(api.retryJob, { job: retryOf }, options);
+        },
+        checkRepeat: (refusal, error) => {
+          // A busy node makes progress, so the submission waits for as long as it takes. `call` has waited for an unavailable one.
+          if (refusal === 'busy') late.signal.throwIfAborted();
+          else if (refusal === 'unavailable' || ++keyTries === keyTriesMax) throw error;
+        },
+      });
+    } catch (thrown) {
+      throw markUncertain(thrown, key);
     } finally {
       signal.removeEventListener('abort', abortLater);
       cancel();

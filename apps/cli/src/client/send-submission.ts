@@ -21,10 +21,10 @@ export interface Submission {
 export async function sendSubmission(
   client: ClusterClient,
   parts: SubmissionParts,
-  id: string,
+  boundary: string,
   submission: Submission,
 ): Promise<JobView> {
-  const { request, response } = await send(client, parts, id, submission);
+  const { request, response } = await send(client, parts, boundary, submission);
   const body = await text(response);
   // After an early refusal, the open request would keep this process running until the node closes the connection.
   if (!request.writableEnded) request.destroy();
@@ -36,11 +36,11 @@ export async function sendSubmission(
 async function send(
   client: ClusterClient,
   parts: SubmissionParts,
-  id: string,
+  boundary: string,
   submission: Submission,
 ): Promise<{ request: ClientRequest; response: IncomingMessage }> {
   const http = parts.retryOf === undefined ? api.submitJob.http : api.retryJob.http;
-  const headers = { ...parts.headers, 'idempotency-key': id, 'content-type': `multipart/form-data; boundary=${id}` };
+  const headers = { ...parts.headers, 'content-type': `multipart/form-data; boundary=${boundary}` };
   const options = { headers, signal: submission.signal };
   const { request, responded } = startRequest(client, toHttpRequest(http, { job: parts.retryOf }, true), options);
   let done = false;
@@ -51,13 +51,13 @@ async function send(
   };
   responded.then(onDone, onDone);
   try {
-    for await (const chunk of createMultipartBody(parts, id)) {
+    for await (const chunk of createMultipartBody(parts, boundary)) {
       if (done) break;
       if (!request.write(chunk)) await Promise.race([once(request, 'drain'), responded]);
     }
     if (!done) {
       submission.onSent();
-      request.end(createMultipartEnd(id));
+      request.end(createMultipartEnd(boundary));
     }
   } catch (thrown) {
     // If the node has already responded, `onDone` has closed the input while it was being read. This causes an error, which is ignored.

@@ -1,9 +1,12 @@
 import {
   type ClusterClient,
+  type Refusal,
+  type SubmissionSender,
   NoClusterError,
   ProblemError,
   describeError,
   explainCertificateError,
+  submitUnderKey,
   watchNode,
   callAfterSilence,
 } from '@das/api-client';
@@ -20,7 +23,6 @@ const responseTimeoutMs = 120_000;
 const triesMax = 3;
 /** Maximum time for which a submission is repeated after a temporary refusal (ms). A failover of the database takes up to 35 s. */
 const repeatMs = 60_000;
-const repeatPauseMs = 1_000;
 
 /** The node did not respond to a submission, so the outcome is unknown. */
 class Unanswered extends Error {
@@ -40,25 +42,17 @@ class Unanswered extends Error {
  * @param id the idempotency key. It is also the multipart boundary, so it must be random and must not occur in the submission.
  * @throws ProblemError; NoClusterError. If the complete submission was sent, the hint of this error says that the job may be running.
  */
-export async function submitJob(
+export function submitJob(
   client: ClusterClient,
   parts: SubmissionParts,
   id: string,
   submission: Submission,
 ): Promise<JobView> {
-  const sender = new Sender(client, new RepeatableParts(parts), id, submission);
-  for (;;) {
-    try {
-      return await sender.send();
-    } catch (thrown) {
-      submission.signal.throwIfAborted();
-      await sender.prepareRetry(thrown);
-    }
-  }
+  return submitUnderKey(client, id, new Sender(client, new RepeatableParts(parts), id, submission));
 }
 
 /** The tries of one submission. */
-class Sender {
+class Sender implements SubmissionSender {
   /** The node of the last try. */
   #node = '';
   #isSent = false;
@@ -71,12 +65,24 @@ class Sender {
   constructor(
     private readonly client: ClusterClient,
     private readonly input: RepeatableParts,
-    private readonly id: string,
+    private readonly boundary: string,
     private readonly submission: Submission,
   ) {}
 
-  /** Sends the submission once. @throws Unanswered, ProblemError, NoClusterError. */
-  async send(): Promise<JobView> {
+  async send(headers: Readonly<Record<string, string>>): Promise<JobView> {
+    const { parts } = this.input;
+    for (;;) {
+      try {
+        return await this.#sendOnce({ ...parts, headers: { ...parts.headers, ...headers } });
+      } catch (thrown) {
+        this.submission.signal.throwIfAborted();
+        this.#selectNextNode(thrown);
+      }
+    }
+  }
+
+  /** @throws Unanswered, ProblemError, NoClusterError. */
+  async #sendOnce(parts: SubmissionParts): Promise<JobView> {
     const { client, submission } = this;
     // This request selects a node that responds. The submission then goes to that node.
     if (this.#node !== '' || !client.isOnlyNodeLive) await client.open(api.isLive, {}, { signal: submission.signal });
@@ -95,7 +101,7 @@ class Sender {
       if (hasOther && this.input.canRepeat && this.#unanswered + 1 < triesMax) late.abort('another node responds');
     });
     try {
-      return await sendSubmission(client, this.input.parts, this.id, { signal, onSent });
+      return await sendSubmission(client, parts, this.boundary, { signal, onSent });
     } catch (thrown) {
       if (late.signal.aborted)
         throw new Unanswered(createUnansweredError(this.#node, String(late.signal.reason)), true);
@@ -106,9 +112,8 @@ class Sender {
     }
   }
 
-  /** Selects the node for the next try, and waits if necessary. @throws the error for the user if no further try may follow. */
-  async prepareRetry(thrown: unknown): Promise<void> {
-    if (thrown instanceof ProblemError) return this.#waitAfterRefusal(thrown);
+  /** @throws the error for the user, unless the node did not respond and another try may follow. */
+  #selectNextNode(thrown: unknown): void {
     // An earlier try may have created the job. A NoClusterError does not warn the user about this.
     if (thrown instanceof NoClusterError && this.#isSent)
       throw this.#lost ?? createUnansweredError(this.#node, thrown.message);
@@ -119,24 +124,22 @@ class Sender {
     this.client.switchNode('did not respond to the submission', this.#node);
   }
 
-  async #waitAfterRefusal(error: ProblemError): Promise<void> {
+  checkRepeat(refusal: Refusal, error: ProblemError): void {
     const { client } = this;
     const { problem } = error;
-    const isUnavailable = problem.status === 503 || problem.code === 'NODE_BUSY';
-    // After an interrupted try, the key stays in use until the node detects the interruption.
-    const isOwnKey = problem.code === 'IDEMPOTENCY_KEY_IN_USE' && (this.#lost ?? this.#refusedAt) !== undefined;
-    if (!isUnavailable && !isOwnKey) throw error;
+    const isUnavailable = refusal !== 'keyInUse';
+    // Only an earlier try of this submission can still hold its key.
+    if (!isUnavailable && (this.#lost ?? this.#refusedAt) === undefined) throw error;
     const isFirst = this.#refusedAt === undefined;
     this.#refusedAt ??= client.clock.monotonic();
     if (!this.input.canRepeat || client.clock.monotonic() - this.#refusedAt >= repeatMs) {
       const hint = [problem.hint, mayBeRunningHint].filter(Boolean).join('; ');
-      const mayRun = problem.code === 'NODE_BUSY' ? this.#lost !== undefined : this.#isSent;
+      const mayRun = refusal === 'busy' ? this.#lost !== undefined : this.#isSent;
       throw mayRun ? new ProblemError({ ...problem, hint }) : error;
     }
     if (isFirst && isUnavailable)
       client.note(`${problem.detail}; repeating the submission for up to ${repeatMs / 1000} s`);
     if (isUnavailable) client.leaveNode(this.#node);
-    await client.pause(repeatPauseMs);
   }
 }
 

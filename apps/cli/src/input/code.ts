@@ -13,8 +13,8 @@ import {
   readArchive,
   readBundle,
 } from '@das/bundles';
-import { type ClusterClient, ProblemError } from '@das/api-client';
-import { type Language, api, detectLanguage, limits, hasTrait, listExtensions } from '@das/contracts';
+import { type ClusterClient, isCodeStored } from '@das/api-client';
+import { type Language, detectLanguage, limits, hasTrait, listExtensions } from '@das/contracts';
 import { formatBytes } from '@das/kernel';
 import {
   type CodeFiles,
@@ -274,17 +274,7 @@ export async function createCodeParts(
   if (bundle === undefined) return { spec: {}, code: { filename, bytes: bytes ?? Buffer.of() } };
   await sendLargeFiles(client, bundle, signal);
   const named = { filename, entry, language, text: bytes && Buffer.from(bytes).toString() };
-  if (await isStored(client, bundle.digest))
+  if (await isCodeStored(client, bundle.digest, signal))
     return { spec: { code: { ...named, bundle: bundle.digest } }, code: undefined };
   return { spec: { code: named }, code: { filename, encode: () => encodeBundle(bundle) } };
-}
-
-async function isStored(client: Pick<ClusterClient, 'call'>, digest: string): Promise<boolean> {
-  try {
-    await client.call(api.findCode, { digest });
-    return true;
-  } catch (thrown) {
-    if (thrown instanceof ProblemError && thrown.problem.status === 404) return false;
-    throw thrown;
-  }
 }

@@ -9,3 +9,4 @@ export { followJob, readPastEvents, readWithFailover } from './job-follower.js';
 export { callAfterSilence, compareAfterMs, quietMs, watchNode, withWatch } from './node-watch.js';
 export { parseResult } from './parse-result.js';
 export { readServerEvents, splitLines } from './sse.js';
+export { type Refusal, type SubmissionSender, isCodeStored, listMissingObjects, submitUnderKey } from './submission.js';

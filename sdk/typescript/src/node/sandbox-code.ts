@@ -1,6 +1,5 @@
-import { type ClusterClient, hasCode } from '@das/api-client';
+import { type ClusterClient, hasCode, isCodeStored } from '@das/api-client';
 import { UnlinkedFile } from '@das/bundles';
-import { api } from '@das/contracts';
 import { succeeds } from '@das/kernel';
 import { unlessAborted } from '@das/platform/basics';
 import type { PackedCode } from '../submission.js';
@@ -76,12 +75,8 @@ export class SandboxCode {
   async #deliver<T>(fields: object, bundle: PackedBundle, send: Send<T>, signal: AbortSignal): Promise<T> {
     this.report('uploads the files that the cluster lacks');
     await storeObjects(this.client, bundle.objects, signal);
-    try {
-      await this.client.call(api.findCode, { digest: bundle.digest }, { signal });
-    } catch (thrown) {
-      if (!hasCode(thrown, 'CODE_NOT_FOUND')) throw thrown;
-      return send({ fields, archive: await readIntoBlob(bundle.encode()) });
-    }
-    return send({ fields: { ...fields, bundle: bundle.digest } });
+    return (await isCodeStored(this.client, bundle.digest, signal))
+      ? send({ fields: { ...fields, bundle: bundle.digest } })
+      : send({ fields, archive: await readIntoBlob(bundle.encode()) });
   }
 }

@@ -1,10 +1,7 @@
 /* Uploads packed code without long copies, which would block the event loop. */
-import type { ClusterClient } from '@das/api-client';
+import { type ClusterClient, listMissingObjects } from '@das/api-client';
 import { type LocalObject, yieldIfDue } from '@das/bundles';
 import { api } from '@das/contracts';
-
-/** Maximum number of digests in one request to `/v1/objects/missing`. */
-const batchMax = 1_000;
 
 /** Stores the objects that the cluster lacks, and renews the lifetime of the others. @throws ProblemError, NoClusterError; file system errors. */
 export async function storeObjects(
@@ -12,15 +9,10 @@ export async function storeObjects(
   objects: readonly LocalObject[],
   signal: AbortSignal,
 ): Promise<void> {
-  for (let at = 0; at < objects.length; at += batchMax) {
-    const batch = objects.slice(at, at + batchMax);
-    const reply = await client.call(api.findMissingObjects, { sha256: batch.map(({ sha256 }) => sha256) }, { signal });
-    const missing = new Set(reply.sha256);
-    for (const object of batch.filter(({ sha256 }) => missing.delete(sha256))) {
-      // A file of the user can shrink or disappear. During a request, that would look like a failure of the node.
-      const upload = object.isCopy ? new StreamedBlob(object) : await readIntoBlob(object.read());
-      await client.call(api.putObject, { sha256: object.sha256 }, { upload, signal });
-    }
+  for (const object of await listMissingObjects(client, objects, signal)) {
+    // A file of the user can shrink or disappear. During a request, that would look like a failure of the node.
+    const upload = object.isCopy ? new StreamedBlob(object) : await readIntoBlob(object.read());
+    await client.call(api.putObject, { sha256: object.sha256 }, { upload, signal });
   }
 }
 

@@ -1,6 +1,6 @@
 /* The large buffers of calls and results are objects: bytes in the cluster, named by their SHA-256. */
 import { subtle } from 'node:crypto';
-import { type ClusterClient, readWithFailover } from '@das/api-client';
+import { type ClusterClient, listMissingObjects, readWithFailover } from '@das/api-client';
 import { api } from '@das/contracts';
 
 /** Stores bytes unless the cluster has them, and returns their digest. @throws ProblemError, NoClusterError. */
@@ -8,15 +8,9 @@ export async function storeObject(client: ClusterClient, bytes: Uint8Array, sign
   const content = bytes as Uint8Array<ArrayBuffer>;
   // Unlike `createHash`, this does not block the event loop of a web server.
   const sha256 = Buffer.from(await subtle.digest('SHA-256', content)).toString('hex');
-  if (await isMissing(client, sha256, signal))
+  if ((await listMissingObjects(client, [{ sha256 }], signal)).length > 0)
     await client.call(api.putObject, { sha256 }, { upload: new Blob([content]), signal });
   return sha256;
-}
-
-/** The request also renews the lifetime of an object that exists. */
-async function isMissing(client: ClusterClient, sha256: string, signal: AbortSignal): Promise<boolean> {
-  const missing = await client.call(api.findMissingObjects, { sha256: [sha256] }, { signal });
-  return missing.sha256.length > 0;
 }
 
 /** @throws ProblemError, NoClusterError. */
