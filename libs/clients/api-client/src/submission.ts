@@ -1,7 +1,7 @@
 /* The steps of a submission that all clients share: find what the cluster lacks, and repeat the request under one idempotency key. */
 import { type JobView, api } from '@das/contracts';
 import type { ClusterClient } from './cluster-client.js';
-import { ProblemError, hasCode } from './errors.js';
+import { ProblemError } from './errors.js';
 
 /** Maximum number of digests in one request to `/v1/objects/missing`. */
 const batchMax = 1_000;
@@ -28,7 +28,7 @@ export async function isCodeStored(client: ClusterClient, digest: string, signal
     await client.call(api.findCode, { digest }, { signal });
     return true;
   } catch (thrown) {
-    if (hasCode(thrown, 'CODE_NOT_FOUND')) return false;
+    if (thrown instanceof ProblemError && thrown.status === 404) return false;
     throw thrown;
   }
 }
