@@ -277,7 +277,7 @@ export const projects = {
       'authority',
       'atomic-fs',
     ],
-    npm: ['commander', 'p-limit', 'p-map', 'tinyglobby', 'zod'],
+    npm: ['commander', 'p-limit', 'p-map', 'tar', 'tinyglobby', 'zod'],
     node: true,
   },
   // These projects only test and study the product. No project of the product may import them.

@@ -10,7 +10,6 @@ import { formatNumber } from '../../core/format.js';
 import type { ItemOptions } from '../../core/gnu-options/item-options.js';
 import { cutBlocks } from '../../core/items/blocks.js';
 import { type Batches, cutLines, splitWords } from '../../core/items/lines.js';
-import { writeArchive } from '../../core/items/tar.js';
 import { type Source, collectLists } from '../../core/items/values.js';
 import { UsageError } from '../../core/parse.js';
 import type { ProcessIo } from '../../process-io.js';
@@ -138,4 +137,21 @@ async function divideFiles(files: readonly string[], blocks: number, { cwd }: Io
     (await stat(resolve(cwd, file)).catch((error: unknown) => Promise.reject(createReadError(file, error)))).size;
   const sizes = await Promise.all(files.map(measure));
   return 1 + Math.floor(sizes.reduce((sum, size) => sum + size, 0) / blocks);
+}
+
+const tarRecordBytes = 512;
+
+/**
+ * Yields a tar archive whose files are named by their number, from 1, or nothing if there are no files. The cluster stores such files while
+ * they arrive, so they can have any size and any bytes.
+ */
+async function* writeArchive(files: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void> {
+  const { Header } = await import('tar');
+  let count = 0;
+  for await (const content of files) {
+    const header = Buffer.alloc(tarRecordBytes);
+    new Header({ path: String(++count), type: 'File', size: content.length, mode: 0o444 }).encode(header);
+    yield* [header, content, Buffer.alloc(-content.length & (tarRecordBytes - 1))];
+  }
+  if (count > 0) yield Buffer.alloc(2 * tarRecordBytes);
 }
