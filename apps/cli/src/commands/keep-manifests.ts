@@ -1,7 +1,7 @@
 /* A program in another language writes no workspace manifest itself. It starts `das keep-manifests`, and sends one request per line (ADR 31). */
 import { createInterface } from 'node:readline';
 import { abandonJob } from '@das/api-client';
-import { isJobEnded } from '@das/contracts';
+import { isJobEnded, softwareVersion } from '@das/contracts';
 import { identifySelf, resolveEndpoint } from '@das/cluster-home';
 import { type Cancel, UsageError, getErrorMessage, succeeds, tryOr } from '@das/kernel';
 import { readTimeZone, sleep } from '@das/platform/basics';
@@ -48,10 +48,11 @@ interface Kept {
 
 type CreateRequest = Extract<ManifestRequest, { action: 'create' }>;
 
-/** The program submits `staysLocal` with its job, and shows `note` as a warning. A client of 0.4.0 refuses a reply without `nodes`. */
+/** The program submits `staysLocal` with its job, and shows `note` as a warning. */
 interface Created {
   readonly key: string;
-  readonly nodes: null;
+  /** The program refuses a `das` that is too old for it. */
+  readonly version: string;
   readonly staysLocal: boolean;
   readonly note: string | undefined;
 }
@@ -164,7 +165,7 @@ class ManifestWriter {
     const release = await this.#manifests.create(manifest, this.context.clock);
     const paths = new ItemPaths(manifest, this.#manifests.getGrants(toWorkspaceId(manifest.key)));
     this.#kept.set(manifest.key, { manifest, isSession, paths, release, stop: new AbortController() });
-    return { key: manifest.key, nodes: null, staysLocal: note !== undefined, note };
+    return { key: manifest.key, version: softwareVersion, staysLocal: note !== undefined, note };
   }
 
   #decide({ fields, program }: CreateRequest): Promise<Decided> {

@@ -29,7 +29,7 @@ for request in map(json.loads, filter(str.strip, sys.stdin)):
         print('{{"event":"note","message":"a node has left"}}', file=sys.stderr, flush=True)
     reply = dict(number=request['number'], key=json.dumps(facts))
     if not os.path.exists('old'):
-        reply['staysLocal'] = False
+        reply.update(version='0.10.0+1a2b3c4d', staysLocal=False)
     print(json.dumps(reply, separators=(',', ':')), flush=True)
 """
 

@@ -73,22 +73,10 @@ export class GroupSource implements JobEndedSource {
     this.context.log.error(`${this.#subject} continues at the oldest job, because the cluster no longer had its group`);
   }
 
-  async #create(begin: 'now' | 'oldest'): Promise<ReplyOf<typeof api.createConsumerGroup>> {
+  #create(begin: 'now' | 'oldest'): Promise<ReplyOf<typeof api.createConsumerGroup>> {
     const { connection, signal } = this.context;
     const request = { group: this.group, filter: this.#filter, begin };
-    try {
-      return await connection.run(signal, async (stop) => {
-        // On a node without this operation, the group would never get a job.
-        await connection.call(api.listSetAsideJobs, { group: this.group, limit: 1 }, { signal: stop.signal });
-        return connection.call(api.createConsumerGroup, request, { signal: stop.signal });
-      });
-    } catch (cause) {
-      if (!hasCode(cause, 'NOT_FOUND')) throw cause;
-      throw new Error(
-        `the node ${connection.current} is too old for the consumer groups of this client; upgrade all nodes to its version`,
-        { cause },
-      );
-    }
+    return connection.run(signal, (stop) => connection.call(api.createConsumerGroup, request, { signal: stop.signal }));
   }
 
   #report({ missed }: Grant): void {

@@ -255,12 +255,12 @@ describe('@OnJobEnded', () => {
     await expect(start({ providers: [defineMailer(options as OnJobEndedOptions)] })).rejects.toThrow(message);
   });
 
-  it('does not start with a handler that would miss jobs, or with an old node', async () => {
+  it('does not start with a handler that would miss jobs, or if the cluster refuses its group', async () => {
     const perRequest = { provide: 'mailer', useClass: defineMailer(), scope: Scope.REQUEST };
     await expect(start({ providers: [defineMailer(), defineMailer()] })).rejects.toThrow('have the same group mail');
     await expect(start({ providers: [perRequest] })).rejects.toThrow('has no single instance');
     cluster.hasGroups = false;
-    await expect(start()).rejects.toThrow('is too old for the consumer groups of this client; upgrade all nodes');
+    await expect(start()).rejects.toThrow('cannot read the ended jobs: NOT_FOUND');
   });
 
   it('does not start without options, or with another name than its group', async () => {

@@ -12,6 +12,7 @@ import type { Warn } from './warnings.js';
 interface Message extends Annotated {
   readonly number?: number;
   readonly key?: string;
+  readonly version?: string;
   /** Whether the variables of a new job keep it on this machine. `note` gives the reason. */
   readonly staysLocal?: boolean;
   readonly note?: string;

@@ -27,7 +27,7 @@ it.each([
   expect(show.mock.calls).toEqual([[expected]]);
 });
 
-it('shows a note of version 0.3.0 as it is, and no confirmation of a stop', () => {
+it('shows a note without annotations as it is, and no confirmation of a stop', () => {
   const show = jest.fn();
   const { warn } = new Warnings(show);
   warn('add --sandbox');

@@ -22,6 +22,8 @@ export type Submit = (body: object, headers?: Readonly<Record<string, string>>) 
 const endings = { session: 'remove', attached: 'end', detached: 'detach' } as const;
 /** Maximum number of names in `ownNodes`. */
 const ownNodesMax = 64;
+/** An older `das`, or one that reports no version, would send all environment variables to other machines. */
+const dasVersionMin = '0.4';
 
 export type JobDefaults = ReplyOf<typeof api.getJobDefaults>;
 
@@ -53,13 +55,12 @@ export class WorkspaceJobs {
       user,
     };
     const request = { fields, isSession: launch.lifetime === 'session', program: describeProgram(launch) };
-    const { key = '', staysLocal, note } = await writer.ask({ action: 'create', ...request });
+    const { key = '', version = '0', staysLocal, note } = await writer.ask({ action: 'create', ...request });
     if (note !== undefined) this.warn(note);
     const headers = { [workspaceKeyHeader]: key };
     const grant = (given: Grant) => grantPaths(writer, key, given);
     try {
-      // An older `das` would send all variables to other machines.
-      if (staysLocal === undefined)
+      if (version.localeCompare(dasVersionMin, 'en', { numeric: true }) < 0)
         throw new WorkspaceError('the command `das` is older than this client', 'update `das`');
       const spec = {
         ...this.#describeJob(launch),

@@ -21,7 +21,6 @@ const functions = {
 const workerApi: WorkerApi = {
   attempt: 1,
   context: { poolSession: { retries: 0 } },
-  Fail: RangeError,
   startUp: (load) => load(),
   put: jest.fn(),
   object: jest.fn(),

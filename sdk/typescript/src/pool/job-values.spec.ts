@@ -21,7 +21,6 @@ const toLine = async (item: unknown) => (await storeItems([encodeItem(item, 0)],
 const das: WorkerApi = {
   attempt: 1,
   context: { poolJob: { name: 'echo' } },
-  Fail: RangeError,
   startUp: (start) => start(),
   put,
   object: jest.fn(),

@@ -30,7 +30,6 @@ export interface WorkerApi {
   readonly attempt: number;
   /** It changes from part to part, because the sessions and the jobs of a pool share their workers. */
   readonly context: SessionContext | (JobContext & { readonly callerContext?: CapturedContext });
-  readonly Fail: new () => Error;
   /** Runs `load` as part of the worker's start. Its failure fails the job if it `isFatal`. Otherwise the worker ends after its first call. */
   startUp(load: () => Promise<Target>, options: { readonly isFatal: boolean }): Promise<Target>;
   put(bytes: Uint8Array): Promise<string>;
@@ -104,8 +103,7 @@ class ItemRunner {
       const call = () => this.runCode(item.context, () => callTarget(target, item.name, args));
       result = encodeValue(await runInTrace(item.trace, call), 'result');
     } catch (thrown) {
-      // The class `Fail` of a node of 0.3.0 lacks the mark.
-      if (this.das.attempt <= retries && !isFinal(thrown) && !(thrown instanceof this.das.Fail)) throw thrown;
+      if (this.das.attempt <= retries && !isFinal(thrown)) throw thrown;
       const { value, spans } = maskSecrets(encodeThrown(thrown), this.secrets);
       return { ...(await this.#store(value)), isThrown: true, masked: spans, ...(isOfLoad && { isOfLoad }) };
     }

@@ -3,7 +3,7 @@ import { readHomeCa, readHomeRecord } from '@das/cluster-home';
 import { withTimeout } from '@das/kernel';
 import { CliClient } from '../../client/cli-client.js';
 import type { Context } from '../../context.js';
-import { diagnoseCluster, diagnoseMachine, hasOnlyTexts } from '../../core/status/diagnose.js';
+import { diagnoseCluster, diagnoseMachine } from '../../core/status/diagnose.js';
 import type { ClusterFacts, MachineFacts, Diagnosis } from '../../core/status/facts.js';
 import { createClusterUnknownError } from '../../errors.js';
 import { type ClusterView, checkReadiness, isOutage, readCluster } from './examine-cluster.js';
@@ -93,7 +93,7 @@ async function askCluster(client: CliClient, facts: ClusterFacts, usual: AbortSi
     return { ...facts, cluster: await readCluster(client, signal, { isStoreAway: lacks(facts, 'store'), services }) };
   } catch (thrown) {
     if (!isOutage(thrown, signal)) throw thrown;
-    if (isCauseKnown(facts) || hasOnlyTexts(facts)) return facts;
+    if (isCauseKnown(facts)) return facts;
     return { ...facts, unreachable: [{ name: client.current, reach: 'open' }] };
   }
 }

@@ -125,7 +125,6 @@ describe('the diagnosis of a missing service', () => {
 
 describe('the diagnosis of a cluster', () => {
   const lack = (outages: Record<string, string>): ClusterFacts => ({
-    reasons: Object.entries(outages).map((outage) => outage.join(': ')),
     annotations: Object.entries(outages).map(([component, quote]) => ({ code: 'outage', component, quote }) as Outage),
   });
   const survival = { survives: false, commitsWait: true, reasons: [], standbys: [] };
@@ -153,7 +152,6 @@ describe('the diagnosis of a cluster', () => {
       lack({ store: 'timeout', leader: 'unknown' }),
       /^fault store: .*$/,
     ],
-    ['the reasons of a node of version 0.3.0', { reasons: ['store: timeout'] }, /^fault unready: .*store: timeout/],
     ['a missing primary', { survival }, /^fault store: /],
     [
       'a missing standby',

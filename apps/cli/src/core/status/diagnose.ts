@@ -154,10 +154,6 @@ function suggestPrimary(machine: MachineFacts | undefined): string | undefined {
   return `let this machine reach the port 5432 of ${primary}, which has the primary; if it does, run \`das status\` there`;
 }
 
-/** A node of version 0.3.0 reports only a text if it is not ready. */
-export const hasOnlyTexts = ({ reasons = [], annotations }: ClusterFacts): boolean =>
-  reasons.length > 0 && annotations === undefined;
-
 const restartStep = 'in Compose, run `docker compose up --wait`; in Kubernetes, `kubectl get pods` shows the cause';
 const getLogsStep = ({ home }: MachineFacts): string =>
   `wait 30 s; if this lasts, remove the cause that the logs in ${home}/log show`;
@@ -188,10 +184,9 @@ export function diagnoseCluster(facts: ClusterFacts, machine?: MachineFacts): Di
 }
 
 function diagnoseReadiness(facts: ClusterFacts, machine: MachineFacts | undefined): Diagnosis[] {
-  const { reasons = [], survival } = facts;
+  const { survival } = facts;
   const hasServers = machine?.role === 'first' || machine?.role === 'server';
   const next = hasServers ? getLogsStep(machine) : `${serversStep}${machine ? '' : `; ${restartStep}`}`;
-  if (hasOnlyTexts(facts)) return [createFault('unready', `the node is not ready (${reasons.join('; ')})`, next)];
   const find = (wanted: Outage['component']): string | undefined =>
     listOutages(facts).find(({ component }) => component === wanted)?.quote;
   if (find('bus') !== undefined)

@@ -42,9 +42,7 @@ export interface MachineFacts {
 export interface ClusterFacts extends Annotated {
   /** The addresses of the API, if none of them replies. */
   readonly unreachable?: readonly Probe[] | undefined;
-  /** The reasons of `/health/ready`, such as `store: …`. The annotations name their components. */
-  readonly reasons?: readonly string[] | undefined;
-  /** The reply of `/health/services`. A node of version 0.3.0 has none. */
+  /** The reply of `/health/services`. Undefined if that request has failed. */
   readonly services?: MissingServices | undefined;
   readonly survival?: Survival | undefined;
 }
@@ -63,7 +61,6 @@ export interface Diagnosis {
     | 'standby'
     | 'node'
     | 'unreachable'
-    | 'unready'
     | 'bus'
     | 'service'
     | 'store'

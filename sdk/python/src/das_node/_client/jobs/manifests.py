@@ -30,6 +30,8 @@ from .process_context import read_scheduling
 from .watcher import run_without_raising
 
 KEY_HEADER = 'Das-Workspace-Key'
+# An older `das`, or one that reports no version, would send all environment variables to other machines.
+DAS_VERSION_MIN = (0, 4)
 # Time for which `das` may finish the changes that it has begun, when a job or this program ends (s).
 END_PATIENCE = 10.0
 # The start of a cluster can complete the changes of an interrupted job. This time precedes it (ms since 1970).
@@ -45,8 +47,7 @@ class Manifest:
         self._writer = _writers.find(endpoint)
         reply = self._writer.ask('create', fields=fields, program=program, isSession=is_session, startedAt=STARTED_AT)
         self._key = reply['key']
-        # An older `das` would send all variables to other machines.
-        if 'staysLocal' not in reply:
+        if tuple(map(int, reply.get('version', '0').split('.')[:2])) < DAS_VERSION_MIN:
             self.remove()
             raise WorkspaceUnavailable('the command `das` is older than this client', hint='update `das`')
         self.headers = {KEY_HEADER: self._key}
