@@ -125,6 +125,7 @@ export const projects = {
     npm: ['zod', 'lru-cache'],
     node: true,
   },
+  'extensions/workspace/workspace-scheduler': { das: ['kernel', 'contracts', 'scheduler'], npm: [], node: false },
   'extensions/workspace/workspace-executor': {
     das: [
       ...services,
@@ -243,7 +244,7 @@ export const projects = {
   },
   'apps/telemetry': { das: services, npm: [...common, ...tracing], node: true },
   'apps/node': {
-    das: ['kernel', 'platform', 'authority', 'workspace-executor'],
+    das: ['kernel', 'platform', 'authority', 'scheduler', 'workspace-scheduler', 'workspace-executor'],
     npm: ['zod', 'reflect-metadata'],
     node: true,
   },
@@ -291,6 +292,7 @@ export const projects = {
       'election',
       'memberlist',
       'local-workspaces',
+      'workspace-scheduler',
     ],
     npm: [],
     node: true,
@@ -432,6 +434,7 @@ export const folders = {
   'extensions/workspace/path-rules': { core: [] },
   'extensions/workspace/transfer-folders': { core: [] },
   'extensions/workspace/file-service': { core: [], stream: [], service: ['core'] },
+  'extensions/workspace/workspace-scheduler': { core: [] },
   'extensions/workspace/workspace-executor': {
     core: [],
     remote: ['core'],
@@ -547,9 +550,6 @@ export const folders = {
   },
   'tools/simulator': { election: [], cluster: ['election'], runs: ['cluster'], mutants: ['cluster', 'runs'] },
 };
-
-/** Folders that extend their project behind an interface. For each of them: the only file of the product that may import its `index.ts`. */
-export const extensions = { 'libs/jobs/scheduler/src/core/workspace': 'libs/jobs/scheduler/src/core/scheduler.ts' };
 
 /** The composition root of a node. No other file may load apps. */
 export const compositionRoot = 'apps/node/src/composition.ts';

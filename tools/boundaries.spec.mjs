@@ -227,16 +227,6 @@ describe('cycles', () => {
   it('cannot begin with a tool that imports a benchmark', () => assert.deepEqual(upwards(), ['order']));
 });
 
-describe('an extension', () => {
-  const inCore = (path) => `libs/jobs/scheduler/src/core/${path}`;
-  for (const name of ['index', 'pins']) plant(inCore(`workspace/${name}.ts`), 'export const x = 1;');
-  const ofAssigner = plant(inCore('assigner/a.ts'), exportFrom('../workspace/index.js'));
-  it('cannot be imported by the code that it extends', () => assert.deepEqual(ofAssigner(), ['extension']));
-
-  const ofImporter = plant(inCore('scheduler.ts'), exportFrom('./workspace/pins.js'));
-  it('has only one entry', () => assert.deepEqual(ofImporter(), ['extension']));
-});
-
 describe('boundaries', () => {
   for (const [what, file, text, rule] of forbidden) {
     const listViolations = plant(file, text);

@@ -1,5 +1,5 @@
 // Converts the tables of boundaries.mjs to rules of dependency-cruiser.
-import { extensions, folders, inTests, page, projects, findGroup, groups, libraries } from '../boundaries.mjs';
+import { folders, inTests, page, projects, findGroup, groups, libraries } from '../boundaries.mjs';
 
 /** Matches the paths of tests, their fixtures and the contract suites. */
 export const testPath = String.raw`\.(?:spec|contract)\.ts$|/testing/`;
@@ -60,15 +60,6 @@ const limitFolders = ([project, table]) =>
     ),
   );
 
-function limitExtension([folder, importer]) {
-  const comment = `Only ${importer} may import ${folder}, and only its index.ts. All other files use its interface.`;
-  const inside = `^${folder}/`;
-  return [
-    forbid('extension', comment, { pathNot: [inside, `^${importer}$`, testPath] }, { path: inside }),
-    forbid('extension', comment, { path: `^${importer}$` }, { path: inside, pathNot: `${inside}index\\.ts$` }),
-  ];
-}
-
 function limitTests([project, { das, npm }]) {
   const from = { path: `^${project}/src/(?:.*\\.(?:spec|contract)\\.ts$|testing/|.*/testing/)` };
   return limitImports(project, from, { ...inTests, das: [...das, ...inTests.das], npm: [...npm, ...inTests.npm] });
@@ -87,7 +78,6 @@ export const productRules = [
     .filter(([project]) => Object.values(libraries).includes(project))
     .flatMap(limitCore),
   ...Object.entries(folders).flatMap(limitFolders),
-  ...Object.entries(extensions).flatMap(limitExtension),
 ];
 
 /** The rules for tests and tools. Their folders may form cycles, because the fixtures of a library import that library. */

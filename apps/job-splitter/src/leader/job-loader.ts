@@ -1,6 +1,6 @@
 import {
-  getMode,
   getOpenInput,
+  isSandboxed,
   listBlocks,
   loadJobs,
   loadParts,
@@ -75,7 +75,8 @@ export class JobLoader {
   async readParts({ record, counts }: LoadedJob): Promise<{ parts: OpenPart[]; fits: NodeFit[] }> {
     const parts: OpenPart[] = [];
     const fits: NodeFit[] = [];
-    if (counts.open === 0 && getMode(record.spec) === 'sandbox') return { parts, fits };
+    // Only a job with an extension has stored states of nodes.
+    if (counts.open === 0 && isSandboxed(record.spec)) return { parts, fits };
     for (let page = 0; page < pagesMax; page += 1) {
       const after = parts.at(-1)?.part;
       const request = {

@@ -21,6 +21,7 @@ import {
   type AssignerConfig,
   type Leadership,
   type LeadershipEffect,
+  SchedulerExtension,
   defaultAssignerConfig,
   onCoordinator,
   resignTerm,
@@ -35,7 +36,7 @@ import {
   toNodeLostEvent,
 } from '@das/scheduler';
 import { BUS, CLOCK, EVENT_LOG, LOGGER, type Logger, NEW_ID, NODE_ID } from '@das/platform';
-import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
+import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShutdown, Optional } from '@nestjs/common';
 import { type EventLog, type ServiceBus, listen, requestPages } from '@das/messaging';
 import { MetricsService } from '../shared/metrics.service.js';
 import { readNodeRows } from '../cluster/node-views.js';
@@ -68,6 +69,7 @@ export class LeaderService implements OnApplicationBootstrap, OnApplicationShutd
     @Inject(NEW_ID) createId: () => string,
     settings: LeaderSettings,
     private readonly metrics: MetricsService,
+    @Optional() private readonly extension?: SchedulerExtension,
   ) {
     this.#leadership = createLeadership(node, createId());
     this.#config = { ...defaultAssignerConfig, lostMs: settings.DAS_HEARTBEAT_TIMEOUT_MS };
@@ -128,8 +130,8 @@ export class LeaderService implements OnApplicationBootstrap, OnApplicationShutd
   }
 
   #enter(term: number, trustedUntil: number): void {
-    const { node, clock, bus, events, log, metrics } = this;
-    const context = { node, clock, bus, events, log, metrics };
+    const { node, clock, bus, events, log, metrics, extension } = this;
+    const context = { node, clock, bus, events, log, metrics, extension };
     const scheduler = new SchedulerShell(context, term, this.#config, trustedUntil, (current) => {
       this.log.warn({ term, current }, 'leader: this term has ended');
       this.#follow(onTermEnded(this.#leadership, term));

@@ -16,6 +16,7 @@ import {
   type MetricEvent,
   type SchedulerEffect,
   type SchedulerEvent,
+  type SchedulerExtension,
   type SchedulerState,
   stepScheduler,
   createScheduler,
@@ -58,6 +59,7 @@ export class SchedulerShell {
   constructor(
     private readonly context: Pick<ServiceContext, 'node' | 'clock' | 'bus' | 'events' | 'log'> & {
       readonly metrics: MetricsService;
+      readonly extension: SchedulerExtension | undefined;
     },
     readonly term: number,
     config: AssignerConfig,
@@ -65,7 +67,14 @@ export class SchedulerShell {
     private readonly onOver: (current: number) => void,
   ) {
     this.#loader = new JobLoader(context.bus);
-    this.#state = createScheduler(term, context.node, config, trustedUntil, context.clock.monotonic());
+    this.#state = createScheduler(
+      term,
+      context.node,
+      config,
+      trustedUntil,
+      context.clock.monotonic(),
+      context.extension,
+    );
   }
 
   publishProgress(): void {

@@ -20,6 +20,7 @@ export {
   toJobEndedEvent,
   toNodeLostEvent,
 } from './core/messages.js';
+export { SchedulerExtension } from './core/assigner/state.js';
 export { toFirstAssignment } from './core/first-assignment.js';
 export { stepScheduler, createScheduler } from './core/scheduler.js';
 export {

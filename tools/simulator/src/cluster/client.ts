@@ -1,4 +1,4 @@
-import { Fault, type JobState, fitsAnySlot, getMode, getResultKind, isJobEnded, stopGraceMs } from '@das/contracts';
+import { Fault, type JobState, fitsAnySlot, isSandboxed, getResultKind, isJobEnded, stopGraceMs } from '@das/contracts';
 import { type ReadPosition, takeContiguousRows } from '@das/store-core';
 import type { NodeId } from '@das/kernel';
 import { toFirstAssignment } from '@das/scheduler';
@@ -34,7 +34,7 @@ export class Client {
   }
 
   get #mayNeedRemote(): boolean {
-    return getMode(this.plan.spec) === 'workspace' && this.plan.spec.contact !== submitterNode;
+    return !isSandboxed(this.plan.spec) && this.plan.spec.contact !== submitterNode;
   }
 
   start(): void {

@@ -1,4 +1,4 @@
-import { getMode } from '@das/contracts';
+import { isSandboxed } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import { isPartOpen } from '@das/store-core';
 import type { MemoryData } from '@das/store-core/testing';
@@ -109,7 +109,7 @@ export class InvariantChecker {
       const part = job?.parts.get(name);
       if (job === undefined || part === undefined || !isPartOpen(part)) continue;
       const { speculativeAttempts, network, gpus } = job.spec.options;
-      const isConfined = getMode(job.spec) === 'sandbox' && network !== true && gpus === undefined;
+      const isConfined = isSandboxed(job.spec) && network !== true && gpus === undefined;
       const isPermitted = part.kind === 'map' && (speculativeAttempts ?? isConfined);
       const live = part.attempts.filter(({ state }) => state === 'live').length;
       if (live > (isPermitted ? 2 : 1))

@@ -1,4 +1,4 @@
-import { type JobRecord, type NodeFit, type OpenPart, Fault, getMode } from '@das/contracts';
+import { type JobRecord, type NodeFit, type OpenPart, Fault, isSandboxed } from '@das/contracts';
 import {
   type LoadedJob,
   type SchedulerEffect,
@@ -140,7 +140,7 @@ export class SchedulerRunner {
   ): void {
     const { read } = effect;
     const { record, counts } = read.loaded;
-    if (!read.wanted || (counts.open === 0 && getMode(record.spec) === 'sandbox')) {
+    if (!read.wanted || (counts.open === 0 && isSandboxed(record.spec))) {
       const parts = read.wanted ? before : undefined;
       return this.#onPartsRead(scheduler, read, parts);
     }

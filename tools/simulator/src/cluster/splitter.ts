@@ -16,7 +16,8 @@ import {
   tickMs,
 } from '@das/scheduler';
 import { assertNever, toEpochMs } from '@das/kernel';
-import { listInconsistencies } from '@das/scheduler/testing';
+import { workspaceScheduler } from '@das/workspace-scheduler';
+import { listInconsistencies } from '@das/workspace-scheduler/testing';
 import type { Environment } from './environment.js';
 import type { Process } from './machine.js';
 import { SchedulerRunner } from './scheduler-runner.js';
@@ -101,7 +102,14 @@ export class Splitter {
     const { process } = this;
     this.cluster.checker.checkLeader(process.name, term);
     this.cluster.say(() => `${process.name}: starts the scheduler of term ${term}`);
-    this.scheduler = createScheduler(term, process.name, defaultAssignerConfig, trustedUntil, process.readClock());
+    this.scheduler = createScheduler(
+      term,
+      process.name,
+      defaultAssignerConfig,
+      trustedUntil,
+      process.readClock(),
+      workspaceScheduler,
+    );
     this.cluster.sendRollCall(process, term);
     this.handle({ kind: 'poll' });
   }

@@ -36,7 +36,7 @@ export interface ServiceDefinition {
   /** Returns the Nest module of the service. Called after the service has connected to the message bus. */
   getModule(context: ServiceContext): Type | DynamicModule | Promise<DynamicModule>;
   /** Global modules with optional features. The service does not import them, so only the program that starts it can add them. */
-  readonly extensions?: readonly Type[];
+  readonly extensions?: readonly (Type | DynamicModule)[];
   /** Returns the address on which the service listens for HTTP requests. Omitted if the service has no HTTP API. */
   getHttpAddress?(context: ServiceContext): {
     readonly host: string;

@@ -53,17 +53,6 @@ describe('a large cluster', () => {
     expect(large).toBeLessThan(1.5 * small);
   });
 
-  it('keeps the slots of remote nodes busy next to a submitter with one slot', () => {
-    const cluster = new VirtualCluster(itemMs);
-    cluster.addNodes(1, 1);
-    cluster.addNodes(20, 4, { needsRemote: true });
-    cluster.run(1_000);
-    const workspace = { id: 'a'.repeat(64), ownNodes: [cluster.nodes[0]!.name], mayRunRemotely: true };
-    cluster.submit(createJobRecord('remote', (81 * 20_000) / itemMs, { spec: { workspace } }));
-    expect(runSeconds(cluster, 60).length).toBeLessThan(26);
-    expect(cluster.totals.items).toBe((81 * 20_000) / itemMs);
-  });
-
   it('makes no plan for a heartbeat that changes nothing', () => {
     const { cluster, assigner } = start(2, 2, 100, 1);
     cluster.run(5_000);

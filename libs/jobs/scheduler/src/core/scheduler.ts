@@ -5,7 +5,7 @@ import { isContradicted } from './assigner/tracker/failure-detector.js';
 import { mustSave, needsPlan, plan, markSent, type Advance, type Plan } from './assigner/plan.js';
 import { stepMax } from './assigner/deferred.js';
 import type { AssignerConfig } from './assigner/config.js';
-import { AssignerState } from './assigner/state.js';
+import { AssignerState, type SchedulerExtension } from './assigner/state.js';
 import { dividePlan, listJobsToSave } from './divide-plan.js';
 import {
   onJobRead,
@@ -26,7 +26,6 @@ import {
   resetPauseMaxMs,
   resetPauseMs,
 } from './scheduler-types.js';
-import { createTrackedJob } from './workspace/index.js';
 
 /** Returns an empty scheduler. The event `poll` starts it. `trustedUntil` and `now` use the monotonic clock of this process (ms). */
 export function createScheduler(
@@ -35,8 +34,9 @@ export function createScheduler(
   config: AssignerConfig,
   trustedUntil: number,
   now: number,
+  extension?: SchedulerExtension,
 ): SchedulerState {
-  const assigner = new AssignerState(config, createTrackedJob, now);
+  const assigner = new AssignerState(config, extension, now);
   const counters = { writeSeq: 0, epoch: 0, resets: 0 };
   const idle = {
     queue: [],
@@ -294,7 +294,7 @@ function reset(scheduler: SchedulerState, now: number): SchedulerEffect[] {
   scheduler.isPollPaused = false;
   scheduler.loading.clear();
   scheduler.isInterrupted = false;
-  scheduler.assigner = new AssignerState(before.config, createTrackedJob, now);
+  scheduler.assigner = new AssignerState(before.config, before.extension, now);
   const { detector } = scheduler.assigner;
   detector.setConnected(before.detector.connected, now);
   for (const [node, { reason, at, isReserved }] of before.detector.lost)

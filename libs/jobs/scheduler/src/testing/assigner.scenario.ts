@@ -15,9 +15,9 @@ import { listInconsistencies } from './self-check.js';
 import { apply } from '../core/assigner/events.js';
 import { plan, type Plan } from '../core/assigner/plan.js';
 import { defaultAssignerConfig, type AssignerConfig } from '../core/assigner/config.js';
-import { AssignerState } from '../core/assigner/state.js';
-import { createTrackedJob } from '../core/workspace/index.js';
+import { AssignerState, type SchedulerExtension } from '../core/assigner/state.js';
 
+type StateCheck = (state: AssignerState) => string[];
 type Attempt = Plan['attempts'][number];
 /** @internal */
 export const noFunctions = { split: false, map: false, combine: false, reduce: false, gather: false, main: false };
@@ -66,8 +66,8 @@ export function createJobRecord(
 }
 
 /** @throws Error if a derived value of the state is wrong. @internal */
-export function checkState(state: AssignerState): void {
-  const found = listInconsistencies(state);
+export function checkState(state: AssignerState, check: StateCheck = listInconsistencies): void {
+  const found = check(state);
   if (found.length > 0) throw new Error(found.join('; '));
 }
 
@@ -77,13 +77,17 @@ export class Scenario {
   now = 10_000;
   plans: Plan[] = [];
 
-  constructor(config: Partial<AssignerConfig> = {}) {
-    this.state = new AssignerState({ ...defaultAssignerConfig, ...config }, createTrackedJob, this.now);
+  constructor(
+    config: Partial<AssignerConfig> = {},
+    extension?: SchedulerExtension,
+    private readonly stateCheck?: StateCheck,
+  ) {
+    this.state = new AssignerState({ ...defaultAssignerConfig, ...config }, extension, this.now);
   }
 
   /** Returns an assigner that has received a heartbeat of `node-1`. */
   static withNode(slots: number, config?: Partial<AssignerConfig>): Scenario {
-    const scenario = new Scenario(config);
+    const scenario = new this(config);
     scenario.sendHeartbeat('node-1', slots);
     return scenario;
   }
@@ -106,7 +110,7 @@ export class Scenario {
   do(event: Parameters<typeof apply>[1]): Plan {
     apply(this.state, event, this.now);
     const planned = plan(this.state, this.now);
-    checkState(this.state);
+    checkState(this.state, this.stateCheck);
     this.plans.push(planned);
     return planned;
   }

@@ -5,16 +5,18 @@ import type { AssignerState } from '../core/assigner/state.js';
 import type { TrackedJob } from '../core/assigner/tracker/tracked-job.js';
 import type { TrackedPart } from '../core/assigner/tracker/job-parts.js';
 import { toStoredFit } from '../core/assigner/tracker/fit-transitions.js';
-import { WorkspaceJob } from '../core/workspace/workspace-job.js';
 
 /** The name of a derived value, the value that the state keeps, and the value that follows from the parts and nodes. */
-type Comparison = readonly [name: string, kept: number, computed: number];
+export type Comparison = readonly [name: string, kept: number, computed: number];
 
 /**
  * Computes every derived value of the state again, and describes those that differ. Tests and simulations call it after each event. It
  * takes time proportional to the open parts, so the service does not call it.
  */
-export function listInconsistencies(state: AssignerState): string[] {
+export function listInconsistencies(
+  state: AssignerState,
+  compareExtended?: (job: TrackedJob) => Comparison[],
+): string[] {
   // The last event is not completely applied yet.
   if (state.deferred.length > 0) return [];
   const jobs = [...state.jobs.values()];
@@ -27,7 +29,7 @@ export function listInconsistencies(state: AssignerState): string[] {
       jobs.reduce((sum, { attempts }) => sum + attempts.extras, 0),
       [...state.nodes.values()].reduce((sum, { extras }) => sum + extras.size, 0),
     ],
-    ...jobs.flatMap((job) => compareJob(state, job)),
+    ...jobs.flatMap((job) => [...compareJob(state, job), ...(compareExtended?.(job) ?? [])]),
     ...compareNodes(state, live),
   ];
   return comparisons.flatMap(([name, kept, computed]) =>
@@ -64,31 +66,17 @@ function compareJob(state: AssignerState, job: TrackedJob): Comparison[] {
     [`repairs of ${id}`, job.reads.repairs.size, parts.filter(({ part }) => job.reads.repairs.has(part)).length],
     [`places of ${id}`, ...countTwice(state, () => countUsableSlots(state, job))],
     ...compareFits(job, running),
-    ...(job instanceof WorkspaceJob ? comparePins(job, parts, running) : []),
   ];
 }
 
-function compareFits({ record, fits }: TrackedJob, running: readonly TrackedPart[]): Comparison[] {
+function compareFits({ record, fits, extension }: TrackedJob, running: readonly TrackedPart[]): Comparison[] {
   const id = record.spec.job;
   const nodes = [...fits.localNodes, ...fits.limited.keys()];
   const remote = [...fits.limited.values()].filter((fit) => !['untried', 'local'].includes(toStoredFit(fit).kind));
   return [
     [`states of ${id}`, nodes.length, new Set(nodes).size],
-    [`forbidden remote runs of ${id}`, record.spec.workspace?.mayRunRemotely ? 0 : remote.length, 0],
+    [`remote nodes of ${id}`, extension === undefined ? remote.length : 0, 0],
     [`lost parts with an attempt of ${id}`, running.filter(({ lostOn }) => lostOn).length, 0],
-  ];
-}
-
-function comparePins({ record, parts }: WorkspaceJob, open: TrackedPart[], running: TrackedPart[]): Comparison[] {
-  const suspected = open.flatMap((part) => parts.getPlace(part).pin?.suspicion?.node ?? []);
-  const trials = running.map((part) => parts.getPlace(part)).filter(({ remoteUse }) => remoteUse === 'trial');
-  return [
-    ...[...new Set([...suspected, ...parts.suspicions.keys()])].map((node): Comparison => [
-      `suspicions of ${node}`,
-      parts.suspicions.get(node) ?? 0,
-      suspected.filter((one) => one === node).length,
-    ]),
-    [`pinned trials of ${record.spec.job}`, trials.filter(({ pin }) => pin).length, 0],
   ];
 }
 

@@ -14,8 +14,9 @@ import { defaultAssignerConfig } from '../core/assigner/config.js';
 import { listWaiting } from '../core/assigner/conditions/waiting.js';
 import { collectProgress } from '../core/assigner/progress.js';
 import { RankedQueue } from '../core/assigner/queues/ranked-queue.js';
+import type { SchedulerExtension } from '../core/assigner/state.js';
 import { tickMs } from '../core/messages.js';
-import type { SchedulerEffect, SchedulerEvent } from '../core/scheduler-types.js';
+import type { SchedulerEffect, SchedulerEvent, SchedulerState } from '../core/scheduler-types.js';
 import { createScheduler, stepScheduler } from '../core/scheduler.js';
 
 interface VirtualNode {
@@ -36,7 +37,7 @@ const remoteNeeded = {
 
 /** Runs a scheduler with many nodes in virtual time. The nodes follow time slices, and the store accepts every plan. @internal */
 export class VirtualCluster {
-  readonly scheduler = createScheduler(1, parseNodeId('node-0'), defaultAssignerConfig, Number.POSITIVE_INFINITY, 0);
+  readonly scheduler: SchedulerState;
   readonly nodes: VirtualNode[] = [];
   readonly totals = { items: 0, busyMs: 0, parts: 0, ended: 0, saves: 0, sends: 0 };
   now = 0;
@@ -55,7 +56,9 @@ export class VirtualCluster {
   constructor(
     private readonly itemMs: number,
     private readonly measure: <T>(call: () => T) => T = (call) => call(),
+    extension?: SchedulerExtension,
   ) {
+    this.scheduler = createScheduler(1, parseNodeId('node-0'), defaultAssignerConfig, Infinity, 0, extension);
     this.handle({ kind: 'allLoaded' });
     this.#repeat(tickMs, () => {
       this.handle({ kind: 'tick', at: this.now });

@@ -4,7 +4,7 @@ import {
   type RemoteProgress,
   type Failure,
   type JobSpec,
-  getMode,
+  isSandboxed,
 } from '@das/contracts';
 import type { JobPlan } from '../../workload.js';
 import type { Environment } from '../environment.js';
@@ -42,12 +42,12 @@ const privateItemGap = 97;
 /** Returns the reason for which the node of an attempt returns it at once. */
 export function findRefusal({ cluster, executor, spec, assignment }: RemoteAttempt): Failure | undefined {
   const kind = cluster.site.findKind(executor.process.name);
-  if (getMode(spec) === 'sandbox' || kind === 'local') return undefined;
+  if (isSandboxed(spec) || kind === 'local') return undefined;
   return kind === 'unable' || assignment.remoteUse === undefined ? refusals[kind] : undefined;
 }
 
 export const runsRemotely = ({ cluster, executor, spec }: RemoteAttempt): boolean =>
-  getMode(spec) === 'workspace' && cluster.site.findKind(executor.process.name) === 'remote';
+  !isSandboxed(spec) && cluster.site.findKind(executor.process.name) === 'remote';
 
 /** Returns the results that an earlier attempt has recorded for a part. */
 export function takeOver({ cluster, plan, assignment }: RemoteAttempt): Worked | undefined {

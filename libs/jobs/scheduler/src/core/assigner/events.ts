@@ -168,7 +168,7 @@ function onJobCreated(
 ): void {
   const id = record.spec.job;
   if (state.jobs.has(id)) return;
-  const job = state.createJob(state, record, { committed: 0, failed: 0, open: 0 });
+  const job = state.createJob(record, { committed: 0, failed: 0, open: 0 });
   job.input.add({ from: 0, to: record.items, lines }, record.cut);
   setDeadline(job, now);
   state.jobs.add(job);

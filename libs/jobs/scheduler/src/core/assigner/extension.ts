@@ -14,8 +14,8 @@ import type { TrackedPart } from './tracker/job-parts.js';
 import type { LiveAttempt, TrackedNode } from './tracker/tracked-node.js';
 
 /**
- * The further rules of a job that does not run in a sandbox. The assigner knows them only through this interface, and ../workspace
- * implements it. A sandboxed job has no extension, so its reader can skip every call of `job.extension`.
+ * The further rules of a job that does not run in a sandbox. The assigner knows them only through this interface.
+ * A sandboxed job has no extension, so its reader can skip every call of `job.extension`.
  */
 export interface JobExtension {
   // For `apply`.

@@ -112,12 +112,6 @@ describe('a slow item', () => {
     expect(new SlowJob({ ...options, speculativeAttempts: true }).runFor(99_000, {}, node).attempts).toHaveLength(1);
   });
 
-  it('of a workspace job has a speculative attempt only on request', () => {
-    const spec = { workspace: { id: 'a'.repeat(64) } };
-    expect(new SlowJob({}, 1_000, spec).runFor(99_000).attempts).toEqual([]);
-    expect(new SlowJob({ speculativeAttempts: true }, 1_000, spec).runFor(99_000).attempts).toHaveLength(1);
-  });
-
   it.each([{ speculativeAttempts: false }, { concurrency: 1 }])('has no speculative attempt with %j', (options) => {
     const job = new SlowJob();
     const spec = { ...job.record.spec, revision: 1, options: { ...defaults, ...options } };

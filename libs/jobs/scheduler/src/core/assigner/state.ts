@@ -1,4 +1,4 @@
-import type { JobCounts, JobRecord } from '@das/contracts';
+import { type Failure, type JobCounts, type JobRecord, isSandboxed } from '@das/contracts';
 import type { JobId } from '@das/kernel';
 import type { AssignerConfig } from './config.js';
 import type { MetricEvent } from './metric-events.js';
@@ -10,16 +10,20 @@ import { FailureDetector } from './tracker/failure-detector.js';
 import { NodeRequests, NodeTable } from './tracker/node-table.js';
 import { PlanOutbox } from './tracker/outbox.js';
 import { StopConfirmations } from './tracker/stops.js';
-import { JobTable, type TrackedJob } from './tracker/tracked-job.js';
+import { JobTable, TrackedJob } from './tracker/tracked-job.js';
 import type { ItemProgress, LiveAttempt } from './tracker/tracked-node.js';
 
-/** Creates a job with its extension, if it needs one. `before` is the version of the job that the new one replaces. */
-export type JobFactory = (
-  state: AssignerState,
-  record: JobRecord,
-  counts: JobCounts,
-  before?: TrackedJob,
-) => TrackedJob;
+/** Adds the rules of the jobs that do not run in a sandbox. The class is also the token that the leader injects. */
+export abstract class SchedulerExtension {
+  /** Creates a job that has a `JobExtension`. `before` is the version of the job that the new one replaces. */
+  abstract createJob(state: AssignerState, record: JobRecord, counts: JobCounts, before?: TrackedJob): TrackedJob;
+}
+
+const missingExtension: Failure = {
+  code: 'NODE_NONE_FITS',
+  message: 'the leader runs only sandboxed jobs, because it was started without the extension that this job needs',
+  hint: 'Start the control nodes with that extension, or run the job in a sandbox',
+};
 
 /** What the leader knows. Each concern has its state and its transitions in ./tracker, as in the package `tracker` of etcd's raft. */
 export class AssignerState {
@@ -42,9 +46,18 @@ export class AssignerState {
 
   constructor(
     readonly config: AssignerConfig,
-    readonly createJob: JobFactory,
+    readonly extension: SchedulerExtension | undefined,
     now: number,
   ) {
     this.detector = new FailureDetector(config.lostMs, now);
+  }
+
+  /** A job that needs a missing extension fails, because the rules of a sandboxed job could run its items twice. */
+  createJob(record: JobRecord, counts: JobCounts, before?: TrackedJob): TrackedJob {
+    if (isSandboxed(record.spec)) return new TrackedJob(record, counts, before);
+    if (this.extension !== undefined) return this.extension.createJob(this, record, counts, before);
+    const job = new TrackedJob(record, counts, before);
+    job.results.fail(missingExtension);
+    return job;
   }
 }

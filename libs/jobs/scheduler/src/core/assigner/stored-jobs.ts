@@ -47,7 +47,7 @@ export interface StoreRefusal {
 export function onStoreRejected(state: AssignerState, event: StoreRefusal, now: number): void {
   const { job: id, failure, unread } = event;
   if (unread === undefined) return reloadAfterError(state, id, failure, now);
-  const job = state.jobs.get(id) ?? state.createJob(state, unread.record, unread.counts);
+  const job = state.jobs.get(id) ?? state.createJob(unread.record, unread.counts);
   state.jobs.add(job);
   recordStoreError(state, job, failure, now);
   if (job.storeErrors.failure === undefined) job.reads.beginReload('storeError');
@@ -89,7 +89,7 @@ function replaceWithStored(state: AssignerState, event: JobLoaded, parts: readon
   const id = record.spec.job;
   const known = state.jobs.get(id);
   const reloaded = known?.record.generation === record.generation ? known.reads.reload : undefined;
-  const job = state.createJob(state, record, event.counts, known);
+  const job = state.createJob(record, event.counts, known);
   job.input.bytesPerItem = event.bytesPerItem;
   for (const { node, items } of event.fits ?? []) if (items !== undefined) job.results.shares.set(node, items);
   setDeadline(job, now);

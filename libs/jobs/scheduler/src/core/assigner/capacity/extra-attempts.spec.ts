@@ -92,14 +92,6 @@ describe('a pool on a node without a free slot', () => {
     expect(listAssigned(cluster.finish({ ...first!, node }))).toMatchObject([{ from: 1, isExtra: true }]);
   });
 
-  it('also gets one if it is a workspace job', () => {
-    const cluster = Scenario.withNode(1);
-    cluster.sendHeartbeat('node-2', 1);
-    cluster.load(createJob('background'));
-    const workspace = { id: 'a'.repeat(64), ownNodes: [node], mayRunRemotely: true };
-    expect(listExtras(cluster.load(createPool('pool', {}, { workspace })))).toEqual(['pool']);
-  });
-
   it('prefers its contact node, unless that has returned the part', () => {
     const cluster = Scenario.withNode(1);
     cluster.sendHeartbeat('node-2', 1);

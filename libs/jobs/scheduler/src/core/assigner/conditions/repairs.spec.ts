@@ -1,7 +1,6 @@
 import type { JobCounts, OpenPart } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import { Scenario, createJobRecord, openPart } from '../../../testing/assigner.scenario.js';
-import type { WorkspaceJob } from '../../workspace/workspace-job.js';
 import type { Plan } from '../plan.js';
 
 const node = parseNodeId('node-1');
@@ -105,14 +104,6 @@ describe('the repair of a range', () => {
     cluster.do({ kind: 'jobsStale', jobs: [job] });
     cluster.finish(first, { outcome: 'abandoned' });
     expect(cluster.state.jobs.get(job)?.pending.size).toBe(0);
-  });
-
-  it('keeps the children of a part local', () => {
-    cluster = Scenario.withNode(2);
-    cluster.load({ ...record, spec: { ...record.spec, workspace: { id: 'a'.repeat(64) } } });
-    answer(refuse(), [openPart('map', 6, 10, { pin: {} })]);
-    const { parts } = cluster.state.jobs.get(job) as WorkspaceJob;
-    expect(parts.getPlace(parts.get(openPart('map', 6, 10).part)!).pin).toEqual({});
   });
 });
 

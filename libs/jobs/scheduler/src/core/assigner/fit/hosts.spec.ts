@@ -9,7 +9,6 @@ import type { Plan } from '../plan.js';
 type Options = Partial<JobSpec['options']>;
 
 const defaults = { priority: 100, retries: 2, tolerate: 0, buckets: 1, itemsPerPart: 1 };
-const workspace = { id: 'a'.repeat(64), ownNodes: [parseNodeId('own')], mayRunRemotely: true };
 
 let cluster: Scenario;
 beforeEach(() => (cluster = new Scenario().wait(5_000)));
@@ -74,50 +73,13 @@ describe('an own node with 4 slots and a reserved host with 8', () => {
   });
 });
 
-describe('a workspace job without a slot on its own node', () => {
-  it('waits for each of its hosts, and gives it work with its first heartbeat', () => {
-    report('own', 1);
-    submit({ hosts: { own: 0, a: null, b: null } }, { workspace });
-    expect(explain()).toBe('das is connecting to a and b.');
-    expect(report('a', 1).attempts).toHaveLength(1);
-    refuse('a', 'WORKSPACE_UNAVAILABLE');
-    expect(findFailure()).toBeUndefined();
-    expect(explain()).toBe('das is connecting to b.');
-    expect(report('b', 1).attempts).toHaveLength(1);
-  });
-
-  it('fails if its host never connects', () => {
-    report('own', 1);
-    submit({ hosts: { own: 0, a: null } }, { workspace });
-    cluster.wait(nodeWaitMsMax);
-    report('own', 1);
-    expect(findFailure()?.code).toBe('NODE_NONE_FITS');
-  });
-
-  it('treats an item that must fall back as a node without slots does', () => {
-    const run = (slots: number, hosts: Options['hosts']) => {
-      cluster = new Scenario().wait(5_000);
-      report('own', slots);
-      report('host', 1);
-      submit({ hosts }, { workspace });
-      for (const code of ['REMOTE_NEEDED', 'REMOTE_REFUSED', 'WORKSPACE_UNAVAILABLE']) refuse('host', code);
-      return cluster.plans.map(({ attempts, notes, advances }) => ({ attempts, notes, advances }));
-    };
-    expect(run(4, { own: 0, host: null })).toEqual(run(0, { host: null }));
-    expect(findFailure()?.code).toBe('WORKSPACE_UNAVAILABLE');
-  });
-});
-
 const reportHost = (name: string, state: HostReport['state']): Plan =>
   cluster.do({ kind: 'hostReported', node: parseNodeId(name), state, reason: 'it is off' });
 
-describe.each([
-  ['workspace', { workspace }, 'WORKSPACE_UNAVAILABLE'],
-  ['sandbox', {}, 'NODE_NONE_FITS'],
-])('a %s job that only two hosts may run', (_, spec, refusal) => {
+describe('a job that only two hosts may run', () => {
   beforeEach(() => {
     report('own', 1);
-    submit({ hosts: { own: 0, a: null, b: null } }, spec);
+    submit({ hosts: { own: 0, a: null, b: null } });
     reportHost('a', 'failed');
   });
 
@@ -131,7 +93,7 @@ describe.each([
 
   it('fails at once if the second refuses', () => {
     report('b', 1);
-    refuse('b', refusal);
+    refuse('b', 'NODE_NONE_FITS');
     expect(findFailure()?.message).toContain('b: no; a: it is off');
   });
 

@@ -11,14 +11,14 @@ const events: Record<string, FitEvent> = {
   lackedFiles: { kind: 'blocked', cause: 'files', reason },
   refused: { kind: 'blocked', cause: 'refusal', reason },
   returned: { kind: 'returned', attempt: 'a', reason },
-  lackedWorkspace: { kind: 'lackedWorkspace', reason },
+  lackedEnvironment: { kind: 'lackedEnvironment', reason },
   struckOut: { kind: 'struckOut', reason },
 };
 
 it.each([
-  ['ran lackedWorkspace', 'unable', 'untried'],
-  ['lackedWorkspace ran neededRemote', 'unable', 'untried'],
-  ['lackedWorkspace reconnected', 'untried', 'untried'],
+  ['ran lackedEnvironment', 'unable', 'untried'],
+  ['lackedEnvironment ran neededRemote', 'unable', 'untried'],
+  ['lackedEnvironment reconnected', 'untried', 'untried'],
   ['ran neededRemote', 'needsRemote', 'needsRemote'],
   ['neededRemote assigned ran', 'coldRemote', 'coldRemote'],
   ['committedRemotely neededRemote reconnected', 'warmRemote', 'warmRemote'],
@@ -30,10 +30,10 @@ it.each([
   ['neededRemote lackedFiles committedRemotely', 'paused', 'warmRemote'],
   ['refused neededRemote', 'refusing', 'needsRemote'],
   ['refused lackedFiles', 'paused', 'untried'],
-  ['refused lackedWorkspace', 'unable', 'untried'],
+  ['refused lackedEnvironment', 'unable', 'untried'],
   ['returned returned returned', 'paused', 'untried'],
   ['returned assigned returned assigned returned', 'refusing', 'untried'],
-  ['committedRemotely lackedFiles lackedWorkspace', 'left', 'left'],
+  ['committedRemotely lackedFiles lackedEnvironment', 'left', 'left'],
   ['committedRemotely lackedFiles struckOut', 'left', 'left'],
   ['committedRemotely struckOut restarted committedRemotely', 'left', 'left'],
 ])('after %s, a node is %s, and stored as %s', (names, kind, stored) => {

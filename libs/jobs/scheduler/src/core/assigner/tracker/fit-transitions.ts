@@ -2,7 +2,7 @@ import type { Failure, StoredFit } from '@das/contracts';
 
 /*
  * May this node run this job? The leader learns the answer by trying. Diagram: docs/internals/node-fit.md.
- * A sandboxed job has only the states `untried`, `paused` and `refusing`. The others, and the events that lead to them, are for ../../workspace.
+ * A sandboxed job has only the states `untried`, `paused` and `refusing`. The others, and the events that lead to them, are for a `JobExtension`.
  */
 
 /** The node takes parts. */
@@ -35,7 +35,7 @@ export type FitEvent =
   /** The node has returned a part without a result, for example because its disk is full. */
   | { readonly kind: 'returned'; readonly attempt: string; readonly reason: Failure }
   /** `struckOut`: three parts of the node in a row have fallen back. */
-  | { readonly kind: 'lackedWorkspace' | 'struckOut'; readonly reason: Failure };
+  | { readonly kind: 'lackedEnvironment' | 'struckOut'; readonly reason: Failure };
 
 type EventOf<Kind> = FitEvent & { readonly kind: Kind };
 type Rules<From> = { readonly [Kind in FitEvent['kind']]?: (fit: From, event: EventOf<Kind>, now: number) => Fit };
@@ -60,7 +60,7 @@ function hold({ cause, reason, before, probe, returns }: Omit<Held, 'kind' | 'un
   return { kind: isFinal ? 'refusing' : 'paused', cause, reason, until, before, probe, returns };
 }
 
-const leave = (_: Fit, { reason }: EventOf<'lackedWorkspace' | 'struckOut'>): Fit => ({ kind: 'left', reason });
+const leave = (_: Fit, { reason }: EventOf<'lackedEnvironment' | 'struckOut'>): Fit => ({ kind: 'left', reason });
 
 const usable: Rules<Usable> = {
   committedRemotely: (_, { epoch }) => ({ kind: 'warmRemote', epoch }),
@@ -71,13 +71,13 @@ const usable: Rules<Usable> = {
 const direct: Rules<Usable> = {
   ...usable,
   neededRemote: (_, { epoch }) => ({ kind: 'needsRemote', epoch }),
-  lackedWorkspace: (_, { reason }) => ({ kind: 'unable', reason }),
+  lackedEnvironment: (_, { reason }) => ({ kind: 'unable', reason }),
 };
 const remote: Rules<Extract<Usable, { epoch: string }>> = {
   ...usable,
   // After a restart, the node possibly has a new mount.
   arrived: (fit, { epoch }) => (epoch === fit.epoch ? fit : untried),
-  lackedWorkspace: leave,
+  lackedEnvironment: leave,
 };
 
 const release = ({ before }: Held, event: FitEvent, now: number): Fit => moveFit(before, event, now);
@@ -95,7 +95,7 @@ const held: Rules<Held> = {
   blocked: (fit, { cause, reason }, now) => hold({ ...fit, cause, reason, returns: 0 }, now),
   neededRemote: keepHeld,
   committedRemotely: keepHeld,
-  lackedWorkspace: release,
+  lackedEnvironment: release,
   struckOut: leave,
 };
 

@@ -1,8 +1,6 @@
 import type { Assignment, Pin, RemoteProgress } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
-import { toStoredFit } from '../assigner/tracker/fit-transitions.js';
-import { JobFits } from '../assigner/tracker/job-fits.js';
-import type { LiveAttempt } from '../assigner/tracker/tracked-node.js';
+import { type LiveAttempt, JobFits, toStoredFit } from '@das/scheduler/core';
 import { RemoteScores } from './remote-scores.js';
 
 /** The further facts that the leader knows about each attempt of a workspace job. */

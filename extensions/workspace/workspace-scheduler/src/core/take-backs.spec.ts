@@ -1,8 +1,9 @@
 import type { AttemptFinished, RemoteProgress, JobSpec, NodeAttempt } from '@das/contracts';
 import { type EpochMs, parseNodeId } from '@das/kernel';
-import { Scenario, createJobRecord } from '../../testing/assigner.scenario.js';
-import { collectProgress } from '../assigner/progress.js';
-import type { Plan } from '../assigner/plan.js';
+import { collectProgress } from '@das/scheduler';
+import type { Plan } from '@das/scheduler/core';
+import { createJobRecord } from '@das/scheduler/testing';
+import { Scenario } from '../testing/index.js';
 
 const needed = { code: 'REMOTE_NEEDED', message: 'no manifest' };
 const toProgress = (elapsedMs: number, waitedMs: number, more: Partial<RemoteProgress> = {}): RemoteProgress => ({

@@ -1,8 +1,6 @@
-import { type JobCounts, type JobRecord, namesNodes } from '@das/contracts';
+import { type JobCounts, type JobRecord, type JobSpec, namesNodes } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
-import type { AssignerState } from '../assigner/state.js';
-import { TrackedJob } from '../assigner/tracker/tracked-job.js';
-import type { LiveAttempt, TrackedNode } from '../assigner/tracker/tracked-node.js';
+import { type AssignerState, type LiveAttempt, type TrackedNode, TrackedJob } from '@das/scheduler/core';
 import { PinnedParts, PortableParts } from './pins.js';
 import { WorkspaceFits } from './workspace-fits.js';
 
@@ -12,7 +10,7 @@ export class WorkspaceJob extends TrackedJob {
   /** Steps, retried items and pinned parts run remotely only if no node is local. */
   override readonly pending: PortableParts = new PortableParts(
     (part) =>
-      this.record.spec.workspace?.mayRunRemotely === true &&
+      this.workspace.mayRunRemotely === true &&
       part.kind === 'map' &&
       part.tries === 0 &&
       this.parts.getPlace(part).pin === undefined,
@@ -23,13 +21,18 @@ export class WorkspaceJob extends TrackedJob {
     super(record, counts, before);
     this.fits = before instanceof WorkspaceJob ? before.fits : new WorkspaceFits();
   }
+
+  /** The field of the spec that belongs to this extension. */
+  get workspace(): NonNullable<JobSpec['workspace']> {
+    return this.record.spec.workspace!;
+  }
 }
 
 /** Returns the nodes on the machine of the submitter. */
-export const listOwnNodes = ({ record }: WorkspaceJob): readonly NodeId[] => record.spec.workspace?.ownNodes ?? [];
+export const listOwnNodes = ({ workspace }: WorkspaceJob): readonly NodeId[] => workspace.ownNodes ?? [];
 
-export const mayUseRemoteNodes = ({ record: { spec } }: WorkspaceJob): boolean =>
-  spec.workspace?.mayRunRemotely === true && (spec.command?.once !== true || namesNodes(spec.options.placement));
+export const mayUseRemoteNodes = ({ record: { spec }, workspace }: WorkspaceJob): boolean =>
+  workspace.mayRunRemotely === true && (spec.command?.once !== true || namesNodes(spec.options.placement));
 
 export const listRemoteNodes = ({ nodes }: AssignerState, { fits }: WorkspaceJob): TrackedNode[] =>
   [...fits.limited.keys()].flatMap((name) => (fits.isRemote(name) ? (nodes.get(name) ?? []) : []));

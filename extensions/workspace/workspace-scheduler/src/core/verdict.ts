@@ -1,10 +1,15 @@
 import { type Failure, isPermitted, toLabelledNode } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
-import { takesWork } from '../assigner/fit/admission.js';
-import { awaitsNewNodes, isDown } from '../assigner/fit/verdict.js';
-import type { AssignerState } from '../assigner/state.js';
-import { isExcluded, toStoredFit } from '../assigner/tracker/fit-transitions.js';
-import type { Refusal, Verdict } from '../assigner/tracker/job-fits.js';
+import {
+  type AssignerState,
+  type Refusal,
+  type Verdict,
+  awaitsNewNodes,
+  isDown,
+  isExcluded,
+  takesWork,
+  toStoredFit,
+} from '@das/scheduler/core';
 import { describeMissingWorkspace, describeReturn } from './sentences.js';
 import { type WorkspaceJob, listOwnNodes } from './workspace-job.js';
 

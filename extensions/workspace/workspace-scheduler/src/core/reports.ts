@@ -1,13 +1,21 @@
 import { type CommittedAttempt, type Failure, type Pin, limits } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
-import { returnPart } from '../assigner/events.js';
-import type { Returned } from '../assigner/extension.js';
-import { recordCause, saveFit, toNodeCause } from '../assigner/fit/causes.js';
-import { applyFit, getEpoch } from '../assigner/fit/reports.js';
-import { endAttempt } from '../assigner/parts.js';
-import type { AssignerState } from '../assigner/state.js';
-import { type Fit, type FitEvent, isExcluded, toStoredFit } from '../assigner/tracker/fit-transitions.js';
-import type { LiveAttempt } from '../assigner/tracker/tracked-node.js';
+import {
+  type AssignerState,
+  type Fit,
+  type FitEvent,
+  type LiveAttempt,
+  type Returned,
+  applyFit,
+  endAttempt,
+  getEpoch,
+  isExcluded,
+  recordCause,
+  returnPart,
+  saveFit,
+  toNodeCause,
+  toStoredFit,
+} from '@das/scheduler/core';
 import {
   describeMissingFiles,
   describeRemoteOnlyFailure,
@@ -140,11 +148,11 @@ function recordRefusal(
   const { code, item, message, exitCode } = reason;
   const apply = (event: FitEvent): undefined => void applyFit(state, job, node, event, now);
   if (code === 'WORKSPACE_UNAVAILABLE') {
-    apply({ kind: 'lackedWorkspace', reason });
+    apply({ kind: 'lackedEnvironment', reason });
     return job.fits.isRemote(node) ? {} : undefined;
   }
   if (code === 'CLIENT_ABSENT') return apply({ kind: 'blocked', cause: 'client', reason });
-  if (!mayUseRemoteNodes(job)) return apply({ kind: 'lackedWorkspace', reason: unnamedRemoteNode });
+  if (!mayUseRemoteNodes(job)) return apply({ kind: 'lackedEnvironment', reason: unnamedRemoteNode });
   apply({ kind: 'neededRemote', epoch: getEpoch(state, node) });
   if (code === 'FILES_UNAVAILABLE') apply({ kind: 'blocked', cause: 'files', reason });
   if (code === 'ACCESS_PENDING') apply({ kind: 'blocked', cause: 'question', reason });

@@ -9,9 +9,7 @@ import {
   annotateOption,
 } from '@das/contracts';
 import { type NodeId, markSender, toOneLine } from '@das/kernel';
-import { namesHosts } from '../assigner/fit/sentences.js';
-import { type Fit, isHeld } from '../assigner/tracker/fit-transitions.js';
-import type { Refusal } from '../assigner/tracker/job-fits.js';
+import { type Fit, type Refusal, isHeld, namesHosts } from '@das/scheduler/core';
 import { repeatsMax } from './remote-scores.js';
 import { type WorkspaceJob, listOwnNodes } from './workspace-job.js';
 
@@ -24,11 +22,11 @@ export const unnamedRemoteNode: Failure = {
 
 export const describeRemoteOnlyFailure = (
   { item, message }: NonNullable<Pin['suspicion']>,
-  { record }: WorkspaceJob,
+  { workspace }: WorkspaceJob,
 ): Failure => ({
   code: 'WORKSPACE_UNAVAILABLE',
   message: `${item === undefined ? 'the script' : nameItem(item)} failed there, but succeeded on your machine: ${message}`,
-  ...(record.spec.workspace?.hostPrograms && {
+  ...(workspace.hostPrograms && {
     hint: 'Add a missing file with --include FILE, or install a missing program there',
   }),
 });
@@ -78,7 +76,7 @@ export function describeMissingWorkspace(job: WorkspaceJob, refusals: readonly R
   const own = refusals.filter(({ node }) => listOwnNodes(job).includes(node));
   // Only a host knows whether a sandbox would work there.
   const advisor = [...left, ...own, ...(namesHosts(job) ? refusals : [])].find(({ reason }) => reason.hint);
-  const trust = job.record.spec.workspace?.isUntrusted === true ? '; das login --trust lets them use your files' : '';
+  const trust = job.workspace.isUntrusted === true ? '; das login --trust lets them use your files' : '';
   return {
     code: 'WORKSPACE_UNAVAILABLE',
     message: `no node can run items in your environment: ${reasons.join('; ')}`,

@@ -3,11 +3,18 @@ import { join } from 'node:path';
 import { type Assignment, type AttemptFinished, type Failure, savePlan } from '@das/contracts';
 import { type Clock, type NodeId, parseNodeId } from '@das/kernel';
 import * as store from '@das/store-core/testing';
-import { checkState, createHeartbeat, createJobRecord } from '../../testing/assigner.scenario.js';
-import type { SchedulerEffect, SchedulerEvent, SchedulerState } from '../scheduler-types.js';
-import { createScheduler, stepScheduler } from '../scheduler.js';
-import { listWaiting } from '../assigner/conditions/waiting.js';
-import { defaultAssignerConfig } from '../assigner/config.js';
+import {
+  type SchedulerEffect,
+  type SchedulerEvent,
+  type SchedulerState,
+  createScheduler,
+  defaultAssignerConfig,
+  listWaiting,
+  stepScheduler,
+} from '@das/scheduler';
+import { checkState, createHeartbeat, createJobRecord } from '@das/scheduler/testing';
+import { listInconsistencies } from '../testing/index.js';
+import { workspaceScheduler } from './extension.js';
 
 /*
  * Runs the files in testdata with the real scheduler and the store in memory. A file has commands, each followed by `----` and its output.
@@ -48,7 +55,14 @@ class Cluster {
       const node = parseNodeId('own');
       const above = this.#context.data.term;
       store.claimTerm(this.#context, { node, above });
-      this.#scheduler = createScheduler(this.#context.data.term, node, defaultAssignerConfig, Infinity, this.#now);
+      this.#scheduler = createScheduler(
+        this.#context.data.term,
+        node,
+        defaultAssignerConfig,
+        Infinity,
+        this.#now,
+        workspaceScheduler,
+      );
       this.#handle({ kind: 'poll' });
       this.#sendHeartbeats();
     },
@@ -148,7 +162,7 @@ class Cluster {
 
   #handle(event: SchedulerEvent): void {
     const effects = stepScheduler(this.#scheduler, event, this.#now);
-    checkState(this.#scheduler.assigner);
+    checkState(this.#scheduler.assigner, listInconsistencies);
     for (const effect of effects) this.#perform(effect);
   }
 
@@ -191,7 +205,7 @@ class Cluster {
   }
 }
 
-const folder = join(__dirname, '../../../testdata');
+const folder = join(__dirname, '../../testdata');
 
 it.each(readdirSync(folder))('%s', (name) => {
   const cluster = new Cluster();

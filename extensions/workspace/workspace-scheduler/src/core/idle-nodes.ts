@@ -1,9 +1,13 @@
 import { countWaitingItems } from './remote-benefit.js';
-import { getAttemptsMax } from '../assigner/conditions/usable-slots.js';
-import { type Delay, recordCause, toDelay } from '../assigner/fit/causes.js';
-import type { AssignerState } from '../assigner/state.js';
+import {
+  type AssignerState,
+  type Delay,
+  type TrackedNode,
+  getAttemptsMax,
+  recordCause,
+  toDelay,
+} from '@das/scheduler/core';
 import { type WorkspaceJob, listRemoteNodes } from './workspace-job.js';
-import type { TrackedNode } from '../assigner/tracker/tracked-node.js';
 
 /** Records why a remote node has not begun, although the job has enough work for it. Must be called after the plan has assigned all work. */
 export function explainIdleRemoteNodes(state: AssignerState, job: WorkspaceJob): void {

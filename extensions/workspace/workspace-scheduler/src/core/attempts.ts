@@ -1,8 +1,12 @@
 import type { CommittedAttempt, Pin } from '@das/contracts';
-import type { AttemptTerms, Source } from '../assigner/extension.js';
-import type { AssignerState } from '../assigner/state.js';
-import type { TrackedPart } from '../assigner/tracker/job-parts.js';
-import { type LiveAttempt, countFree } from '../assigner/tracker/tracked-node.js';
+import {
+  type AssignerState,
+  type AttemptTerms,
+  type LiveAttempt,
+  type Source,
+  type TrackedPart,
+  countFree,
+} from '@das/scheduler/core';
 import { calculatePace } from './take-backs.js';
 import { type WorkspaceJob, mayUseRemoteNodes } from './workspace-job.js';
 

@@ -1,11 +1,16 @@
 import { benignEndReasons, type Cause, type RemoteProgress, type NodeAttempt } from '@das/contracts';
-import { canCut, mayStartAttempt } from '../assigner/conditions/ready-jobs.js';
-import { countHostRoom } from '../assigner/conditions/room.js';
-import { canAssign } from '../assigner/fit/admission.js';
-import { recordCause } from '../assigner/fit/causes.js';
-import { endAttempt } from '../assigner/parts.js';
-import { countFree, type LiveAttempt, type TrackedNode } from '../assigner/tracker/tracked-node.js';
-import type { AssignerState } from '../assigner/state.js';
+import {
+  type AssignerState,
+  type LiveAttempt,
+  type TrackedNode,
+  canAssign,
+  canCut,
+  countFree,
+  countHostRoom,
+  endAttempt,
+  mayStartAttempt,
+  recordCause,
+} from '@das/scheduler/core';
 import type { AttemptFacts } from './workspace-fits.js';
 import { type WorkspaceJob, listAttemptsOn, listLocalNodes, listRemoteNodes } from './workspace-job.js';
 

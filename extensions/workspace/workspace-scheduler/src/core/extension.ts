@@ -1,9 +1,12 @@
-import { getMode } from '@das/contracts';
 import { assertNever } from '@das/kernel';
-import type { JobChange, JobExtension } from '../assigner/extension.js';
-import { lostNode, recordCause } from '../assigner/fit/causes.js';
-import type { AssignerState, JobFactory } from '../assigner/state.js';
-import { TrackedJob } from '../assigner/tracker/tracked-job.js';
+import {
+  type AssignerState,
+  type JobChange,
+  type JobExtension,
+  type SchedulerExtension,
+  lostNode,
+  recordCause,
+} from '@das/scheduler/core';
 import { describeNode, findPending, givesWay, listPreferred, updateEstimates } from './admission.js';
 import { beginAttempt, closeAttempt, describeAttempt, recordPace } from './attempts.js';
 import { explainIdleRemoteNodes } from './idle-nodes.js';
@@ -15,12 +18,13 @@ import { planTakeBacks, recordRemoteProgress } from './take-backs.js';
 import { describeFailure, findAwaited, hasLocalNode } from './verdict.js';
 import { WorkspaceJob } from './workspace-job.js';
 
-/** The only entry to this folder. A workspace job gets its rules as an extension, and a sandboxed job gets none. */
-export const createTrackedJob: JobFactory = (state, record, counts, before) => {
-  if (getMode(record.spec) === 'sandbox') return new TrackedJob(record, counts, before);
-  const job = new WorkspaceJob(record, counts, before);
-  job.extension = createExtension(state, job);
-  return job;
+/** Gives the scheduler the rules of workspace jobs. */
+export const workspaceScheduler: SchedulerExtension = {
+  createJob(state, record, counts, before) {
+    const job = new WorkspaceJob(record, counts, before);
+    job.extension = createExtension(state, job);
+    return job;
+  },
 };
 
 const createExtension = (state: AssignerState, job: WorkspaceJob): JobExtension => ({

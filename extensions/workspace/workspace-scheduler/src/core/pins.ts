@@ -1,8 +1,6 @@
 import type { OpenPart, Pin } from '@das/contracts';
 import type { NodeId, PartId } from '@das/kernel';
-import { PendingParts } from '../assigner/queues/pending-parts.js';
-import { RankedQueue } from '../assigner/queues/ranked-queue.js';
-import { JobParts, type PartFacts, type TrackedPart } from '../assigner/tracker/job-parts.js';
+import { type PartFacts, type TrackedPart, JobParts, PendingParts, RankedQueue } from '@das/scheduler/core';
 
 /* A pin keeps a part on a local node. The part has started locally, or a remote node has given it up (ADR 27). */
 

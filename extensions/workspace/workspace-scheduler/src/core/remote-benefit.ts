@@ -1,7 +1,5 @@
 import { backlogMsMin } from '@das/contracts';
-import { countJobSlots } from '../assigner/slots.js';
-import type { AssignerState } from '../assigner/state.js';
-import type { LiveAttempt } from '../assigner/tracker/tracked-node.js';
+import { type AssignerState, type LiveAttempt, countJobSlots } from '@das/scheduler/core';
 import type { RemoteBenefitEstimate } from './workspace-fits.js';
 import { type WorkspaceJob, listAttemptsOn, listLocalNodes, listRemoteNodes } from './workspace-job.js';
 
@@ -46,10 +44,10 @@ export function estimateRemoteBenefit(state: AssignerState, job: WorkspaceJob, n
 }
 
 /** The estimate changes with the time, so a job with remote nodes is checked regularly. */
-export function findNextReview({ record, fits, attempts, times }: WorkspaceJob, now: number): number {
+export function findNextReview({ record, workspace, fits, attempts, times }: WorkspaceJob, now: number): number {
   const isWaiting = fits.waitingSince !== undefined;
   const isActive = isWaiting || attempts.count > 0;
-  if (fits.limited.size === 0 || !isActive || record.spec.workspace?.mayRunRemotely !== true) return Infinity;
+  if (fits.limited.size === 0 || !isActive || workspace.mayRunRemotely !== true) return Infinity;
   const isFirst = isWaiting && times.msPerItem === undefined && !fits.remoteBenefit.wantsColdNode;
   return now + remoteReviewMs[isFirst ? 'first' : 'later'];
 }

@@ -1,11 +1,14 @@
 import { fitsAnySlot } from '@das/contracts';
-import { countNextItems } from '../assigner/capacity/next-items.js';
-import { hasWork } from '../assigner/conditions/ready-jobs.js';
-import { countHostRoom } from '../assigner/conditions/room.js';
-import { countUsableSlots } from '../assigner/conditions/usable-slots.js';
-import { canAssign } from '../assigner/fit/admission.js';
-import { countFree, type TrackedNode } from '../assigner/tracker/tracked-node.js';
-import type { AssignerState } from '../assigner/state.js';
+import {
+  type AssignerState,
+  type TrackedNode,
+  canAssign,
+  countFree,
+  countHostRoom,
+  countNextItems,
+  countUsableSlots,
+  hasWork,
+} from '@das/scheduler/core';
 import { type WorkspaceJob, listAttemptsOn, listRemoteNodes } from './workspace-job.js';
 import { countWaitingItems } from './remote-benefit.js';
 import { isStillQueued } from './take-backs.js';

@@ -9,10 +9,10 @@ import {
   limits,
 } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
-import { Scenario, createHeartbeat, createJobRecord, noFunctions, openPart } from '../../testing/assigner.scenario.js';
-import type { Plan } from '../assigner/plan.js';
-import { nodeWaitMsMax } from '../assigner/config.js';
-import { listWaiting } from '../assigner/conditions/waiting.js';
+import { listWaiting } from '@das/scheduler';
+import { type Plan, nodeWaitMsMax } from '@das/scheduler/core';
+import { createHeartbeat, createJobRecord, noFunctions, openPart } from '@das/scheduler/testing';
+import { Scenario } from '../testing/index.js';
 
 const options = { priority: 100, retries: 2, tolerate: 0, buckets: 1, itemsPerPart: 1 };
 const needed = { code: 'REMOTE_NEEDED', message: 'no manifest' };

@@ -1,10 +1,14 @@
 import { type Waiting, formatList } from '@das/contracts';
 import { formatBytes } from '@das/kernel';
-import type { JobLoad, WaitingTopic } from '../assigner/extension.js';
-import { listWithheld, takesWork } from '../assigner/fit/admission.js';
-import { countJobSlots } from '../assigner/slots.js';
-import type { AssignerState } from '../assigner/state.js';
-import { isHeld } from '../assigner/tracker/fit-transitions.js';
+import {
+  type AssignerState,
+  type JobLoad,
+  type WaitingTopic,
+  countJobSlots,
+  isHeld,
+  listWithheld,
+  takesWork,
+} from '@das/scheduler/core';
 import { countQueued } from './next-parts.js';
 import { countLostSlots } from './remote-benefit.js';
 import { describeMissingClient, describeMissingFiles, describeReturn, lacksClient, lacksFiles } from './sentences.js';

@@ -1,10 +1,13 @@
 import type { NodeId } from '@das/kernel';
-import { canCut, findNextPending } from '../assigner/conditions/ready-jobs.js';
-import type { NodeTerms } from '../assigner/extension.js';
-import { mustRetryFirst } from '../assigner/failed-items.js';
-import type { AssignerState } from '../assigner/state.js';
-import type { TrackedPart } from '../assigner/tracker/job-parts.js';
-import type { TrackedNode } from '../assigner/tracker/tracked-node.js';
+import {
+  type AssignerState,
+  type NodeTerms,
+  type TrackedNode,
+  type TrackedPart,
+  canCut,
+  findNextPending,
+  mustRetryFirst,
+} from '@das/scheduler/core';
 import { estimateRemoteBenefit } from './remote-benefit.js';
 import { isExpected } from './verdict.js';
 import { type WorkspaceJob, listOwnNodes } from './workspace-job.js';

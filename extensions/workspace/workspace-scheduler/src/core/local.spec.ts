@@ -1,10 +1,9 @@
 import type { ExecutorHeartbeat, JobSpec } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
-import { Scenario, createHeartbeat, createJobRecord } from '../../testing/assigner.scenario.js';
-import { countWantedSlots } from '../assigner/capacity/wanted-slots.js';
-import type { Plan } from '../assigner/plan.js';
-import { nodeWaitMsMax } from '../assigner/config.js';
-import { listWaiting } from '../assigner/conditions/waiting.js';
+import { countWantedSlots, listWaiting } from '@das/scheduler';
+import { type Plan, nodeWaitMsMax } from '@das/scheduler/core';
+import { createHeartbeat, createJobRecord } from '@das/scheduler/testing';
+import { Scenario } from '../testing/index.js';
 
 const options = { priority: 100, retries: 2, tolerate: 0, buckets: 1, itemsPerPart: 1 };
 const temporary = { labels: { temporary: 'slurm-7' } };

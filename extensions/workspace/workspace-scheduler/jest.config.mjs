@@ -1,0 +1,4 @@
+export default {
+  displayName: 'workspace-scheduler',
+  preset: '../../../jest.preset.mjs',
+};

@@ -1,0 +1,1 @@
+export { workspaceScheduler } from './core/extension.js';
