@@ -3,9 +3,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { formatAs } from './format.mjs';
-import { updateNats } from './reference/api.mjs';
 import { createAsyncApi } from './reference/asyncapi/document.mjs';
-import { formatCli } from './reference/cli.mjs';
 import { formatDecisions } from './reference/decisions.mjs';
 import { formatErrors } from './reference/errors.mjs';
 import { updateGnuOptions } from './reference/gnu-options.mjs';
@@ -25,7 +23,6 @@ const addNotice = (page) => `<!-- Do not edit: \`node tools/generate-docs.mjs\` 
 
 let outdated = 0;
 for (const [path, generate] of [
-  ['docs/reference/cli.md', () => addNotice(formatCli())],
   ['docs/reference/settings.md', () => addNotice(formatSettings())],
   ['docs/reference/options.md', () => addNotice(formatOptions())],
   ['docs/reference/errors.md', () => addNotice(formatErrors())],
@@ -33,7 +30,6 @@ for (const [path, generate] of [
   ['docs/reference/paths.md', () => addNotice(formatPaths())],
   ['docs/reference/variables.md', () => addNotice(formatVariables())],
   ['docs/adr/index.md', () => addNotice(formatDecisions())],
-  ['docs/reference/nats.md', () => updateNats(readFileSync(join(root, 'docs/reference/nats.md'), 'utf8'))],
   [parallelPage, () => updateGnuOptions(readFileSync(join(root, parallelPage), 'utf8'))],
   ['libs/foundation/contracts/src/nodes/setting-names.ts', () => formatSettingNames()],
   ['libs/runtime/workers/python/das_worker/heads.py', () => formatPythonHeads()],
@@ -41,7 +37,7 @@ for (const [path, generate] of [
   // A chart can read only the files in its own folder.
   ['infra/helm/das-node/files/alerts.yml', () => `# Do not edit: this is a copy of ${rulesFile}.\n${read(rulesFile)}`],
   ['infra/helm/das-node/files/dashboard.json', () => read('infra/grafana/dashboards/das-node.json')],
-  // This page reads the module above.
+  // This page reads the module above. It is committed, because the package must be built without Python.
   ['docs/reference/python.md', () => addNotice(formatPython())],
 ]) {
   const file = join(root, path);

@@ -5,6 +5,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { it } from 'node:test';
+import { formatCli } from './reference/cli.mjs';
 
 const root = join(import.meta.dirname, '..');
 const read = (file) => readFileSync(join(root, file), 'utf8');
@@ -30,8 +31,7 @@ const flags = /(?<![\w-])--[a-z][a-z\d-]*[a-z\d]/g;
 const variables = /\bDAS_[A-Z\d_]*[A-Z\d]\b/g;
 const segments = /[\w.-]*\w/g;
 
-/** Another test keeps the generated references equal to the product. */
-const reference = read('docs/reference/cli.md');
+const reference = formatCli();
 /** `das run` also reads the options of GNU parallel. Their table is generated too. */
 const gnuOptions = read('docs/coming-from/gnu-parallel.md').match(/^\| `-[^|]*/gm);
 const dasFlags = listWords(`${reference} ${gnuOptions.join(' ')} --help --version`, flags);

@@ -37,7 +37,7 @@ export default defineConfig({
     logo,
     nav: [
       { text: 'Tutorial', link: '/tutorial', activeMatch: '^/tutorial' },
-      { text: 'Concepts', link: '/concepts/', activeMatch: '^/concepts/' },
+      { text: 'Concepts', link: '/concepts/how-it-works', activeMatch: '^/concepts/' },
       { text: 'Guides', link: '/guides/', activeMatch: '^/guides/' },
       { text: 'Troubleshooting', link: '/troubleshooting' },
       { text: 'Reference', link: '/reference/', activeMatch: '^/reference/' },

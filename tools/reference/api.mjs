@@ -94,13 +94,10 @@ function formatRequest({ bus, summary, http, private: isPrivate }) {
   ];
 }
 
-/** Returns the text of the NATS page with a new list of requests. The rest of this page is written by hand. */
-export function updateNats(page) {
+/** Returns the list of the requests over NATS. */
+export function formatNats() {
   const requests = Object.values(api)
     .filter(({ bus }) => bus !== undefined)
     .sort((a, b) => a.bus.name.localeCompare(b.bus.name, 'en'));
-  return page.replace(
-    /(?<=<!-- generated: operations -->)[^]*(?=<!-- end of generated text -->)/,
-    () => `\n\n${joinBlocks(requests.map(formatRequest))}\n\n`,
-  );
+  return joinBlocks(requests.map(formatRequest));
 }

@@ -1,4 +1,4 @@
-// Generates docs/reference/cli.md from the declarations of the commands.
+// Generates the list of docs/reference/cli.md from the declarations of the commands.
 import { buildProgram } from '../../apps/cli/dist/program.js';
 import { getPath, listBelow } from '../../apps/cli/dist/definitions/command-tree.js';
 import { toAnchor } from '../../docs/.vitepress/anchor.mjs';
@@ -54,7 +54,7 @@ function formatCommand(command, _index, commands) {
   ];
 }
 
-/** Returns the page. */
+/** Returns the list of the commands. */
 export function formatCli() {
   const program = buildProgram({}, '0');
   const commands = listBelow(program);
@@ -65,8 +65,6 @@ export function formatCli() {
       return `| ${command.helpGroup().replace(':', '')} | ${formatLink(command)} | ${purpose.replaceAll('|', '\\|')} |`;
     });
   return joinBlocks(
-    '# Command line',
-    '`das COMMAND --help` prints the same descriptions as this page.',
     ['| group | command | purpose |', '| --- | --- | --- |', ...rows].join('\n'),
     '## Options of all commands',
     listOptions(program)

@@ -12,7 +12,7 @@ const codes = Object.entries(errorCodes)
 export const formatErrors = () => `# Errors
 
 The API reports errors as problem documents (RFC 9457, \`application/problem+json\`) with one of these codes, over [REST](rest.md#problem) and over
-[NATS](nats.md#errors). The \`type\` of a document is \`urn:das-node:error:CODE\`. On this page, each code has the anchor \`#CODE\`.
+[NATS](nats.md#requests). The \`type\` of a document is \`urn:das-node:error:CODE\`. On this page, each code has the anchor \`#CODE\`.
 
 ## Errors of requests
 

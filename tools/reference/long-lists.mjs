@@ -2,13 +2,16 @@
 // VitePress. The project must be built.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { formatRest } from './api.mjs';
+import { formatNats, formatRest } from './api.mjs';
 import { createAsyncApi } from './asyncapi/document.mjs';
+import { formatCli } from './cli.mjs';
 import { formatMessages } from './messages.mjs';
 import { formatSchema } from './schema.mjs';
 
 const generators = {
+  'cli.md': formatCli,
   'rest.md': formatRest,
+  'nats.md': formatNats,
   'messages.md': () => formatMessages(createAsyncApi()),
   'schema.md': formatSchema,
 };

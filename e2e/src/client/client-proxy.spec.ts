@@ -11,7 +11,7 @@ import { suspend } from '../support/processes.js';
 import { Project } from './project.js';
 
 const waitMs = 300_000;
-const section = readPage('docs/guides/integrate/nestjs-production.md', 'Submit jobs with ClientProxy over NATS');
+const section = readPage('docs/reference/nats.md', 'NestJS');
 const { code: controller } = listBlocks(section).find(({ code }) => code.startsWith('// src/squares.module.ts'))!;
 const main = `import 'reflect-metadata';
 import { NestFactory } from '@nestjs/core';

@@ -16,12 +16,11 @@ needs('nest-project', 'psql', 'curl');
 const waitMs = 300_000;
 // Each page continues the application of the previous page.
 const guide = [
-  'docs/guides/integrate/nestjs.md',
-  'docs/guides/integrate/nestjs-jobs.md',
-  'docs/guides/integrate/nestjs-production.md',
-]
-  .map((page) => readPage(page))
-  .join('\n');
+  readPage('docs/guides/integrate/nestjs.md'),
+  readPage('docs/guides/integrate/nestjs-jobs.md'),
+  readPage('docs/guides/integrate/nestjs-production.md'),
+  readPage('docs/reference/nats.md', 'NestJS'),
+].join('\n');
 const running = clusterForTests({ nodes: 1 });
 const project = new Project(join(createTestFolder(), 'shop'));
 let postgres: TestPostgres;

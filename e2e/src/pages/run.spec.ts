@@ -21,6 +21,7 @@ const inputs: Readonly<Record<string, string>> = {
     'python3 -m venv --without-pip --system-site-packages venv && mkdir node_modules && cp -r $CLONE/node_modules/zod node_modules',
   // The cluster is then not in the default home.
   'docs/guides/integrate/rest.md': 'DAS_HOME=~/.local/state/das/$(hostname); HOME=$PWD',
+  'e2e/src/pages/cases/rest-programs.md': 'DAS_HOME=~/.local/state/das/$(hostname); HOME=$PWD',
   'docs/guides/jobs/tables.md': `API_KEY=${key}; printf '%s\\n' id,url 1,$SERVICE/1 2,$SERVICE/2 3,$SERVICE/3 > rows.csv`,
 };
 
