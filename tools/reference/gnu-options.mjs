@@ -1,5 +1,5 @@
 // Generates the tables of docs/coming-from/gnu-parallel.md from the table of GNU options.
-import { gnuOptions } from '../../apps/cli/dist/core/gnu-options/gnu-options.js';
+import { gnuOptions } from '../../extensions/workspace/gnu-options/dist/index.js';
 import { formatSentence, joinBlocks } from './markdown.mjs';
 
 const formatNames = ({ names, value }) =>

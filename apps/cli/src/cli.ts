@@ -51,7 +51,7 @@ async function runCommand({ command, load }: ChosenCommand, io: ProcessIo): Prom
   const action = await load();
   const { context: given, release } = addImplicitCluster(createContext(io, options), path);
   const context = jobCommands.test(path)
-    ? (await import('./modes/series/waiting-jobs.js')).withoutAbandonedJobs(given)
+    ? (await import('./modes/waiting-jobs.js')).withoutAbandonedJobs(given)
     : given;
   try {
     const [first = '', ...rest] = command.args;

@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto';
 import type { ClientRequest } from 'node:http';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
@@ -43,6 +44,13 @@ export async function uploadObject(client: ClusterClient, file: ObjectFile, sign
       await client.pause(pauseMs);
     }
   }
+}
+
+/** Stores bytes as an object, and returns its digest. @throws the errors of {@link uploadObject}. */
+export async function uploadBytes(client: ClusterClient, content: Buffer, signal: AbortSignal): Promise<string> {
+  const sha256 = hash('sha256', content);
+  await uploadObject(client, { content, sha256, bytes: content.length }, signal);
+  return sha256;
 }
 
 /** Returns the position of the first byte that is not stored, or undefined if the object is complete. */

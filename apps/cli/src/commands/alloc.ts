@@ -1,6 +1,6 @@
 import { api } from '@das/contracts';
 import { findSupervisor, readHomeCa, readHomeRecord, resolveEndpoint, resolveHomes } from '@das/cluster-home';
-import { formatShellWords, getErrorMessage } from '@das/kernel';
+import { formatShellWords, getErrorMessage, parseInteger } from '@das/kernel';
 import { createUuid, waitUntil } from '@das/platform/basics';
 import {
   type Allocator,
@@ -18,7 +18,7 @@ import {
 import { CliClient } from '../client/cli-client.js';
 import type { Context, GlobalOptions } from '../context.js';
 import { formatTable } from '../core/format.js';
-import { UsageError, parseDuration, parseInteger, planLifetime } from '../core/parse.js';
+import { UsageError, parseDuration, planLifetime } from '../core/parse.js';
 import { isReachable } from '../output/cluster/command-lines.js';
 
 type AddOptions = GlobalOptions &

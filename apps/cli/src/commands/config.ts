@@ -1,9 +1,9 @@
 import { text } from 'node:stream/consumers';
 import { hasCode } from '@das/api-client';
 import { api, policyNames } from '@das/contracts';
+import { createValueError } from '@das/kernel';
 import type { Context } from '../context.js';
 import { formatTable } from '../core/format.js';
-import { createValueError } from '../core/parse.js';
 import { type ConfirmOptions, confirmLoss } from './confirm-loss.js';
 
 const createNameError = (given: string, names: readonly string[]): Error =>

@@ -9,7 +9,7 @@ import {
 } from '@das/cluster-home';
 import { waitUntil } from '@das/platform/basics';
 import type { Context } from '../context.js';
-import { listWaitingJobs } from '../modes/series/waiting-jobs.js';
+import { listWaitingJobs } from '../modes/waiting-jobs.js';
 import { forgetIdleStop } from './up/idle-stop.js';
 
 /**

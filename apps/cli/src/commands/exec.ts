@@ -16,7 +16,7 @@ import type { Program } from '../input/program.js';
 import { type VariableOptions, readVariables } from '../input/variables.js';
 import { chooseMode } from '../modes/choose-mode.js';
 import type { JobMode } from '../modes/mode.js';
-import { checkLateChanges } from '../modes/series/late-changes.js';
+import { checkLateChanges } from '../modes/late-changes.js';
 import { printCauses } from '../output/node-statistics.js';
 import { type WriteStream, copyCommandOutput, prefixLines } from '../output/command-output.js';
 import { formatOutcome } from '../output/job.js';

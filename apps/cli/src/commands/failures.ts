@@ -1,8 +1,8 @@
 import { type FailureGroup, type FailuresView, type JobView, api, describePart, isJobEnded } from '@das/contracts';
+import { formatCount } from '@das/kernel';
 import { withJobHint } from '../client/cli-client.js';
 import { readWholeLines } from '../client/read-whole-lines.js';
 import type { Context } from '../context.js';
-import { formatCount } from '../core/format.js';
 import { formatHint, indentText, indentTraceback } from '../output/job.js';
 
 /**

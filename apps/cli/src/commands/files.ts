@@ -1,8 +1,8 @@
 import { NoClusterError } from '@das/api-client';
 import { type JobView, type OutputFile, api, getMode, isJobEnded } from '@das/contracts';
-import { formatShellWords } from '@das/kernel';
+import { formatShellWords, formatCount } from '@das/kernel';
 import type { Context, GlobalOptions } from '../context.js';
-import { formatCount, formatTable } from '../core/format.js';
+import { formatTable } from '../core/format.js';
 import { downloadFiles, listFiles } from '../download/download-files.js';
 import { formatOrigin } from '../download/download-plan.js';
 import { ExitError, exitCodes } from '../errors.js';

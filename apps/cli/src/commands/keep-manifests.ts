@@ -17,13 +17,11 @@ import {
   readProcessSettings,
 } from '@das/local-workspaces';
 import { endManifest } from '@das/file-service';
+import { type Decided, decideVariables, findJob, tidyJobs } from '@das/workspace-client';
 import { CliClient, hasHosts } from '../client/cli-client.js';
 import type { Context } from '../context.js';
-import { type Decided, decideVariables } from '../modes/decide-variables.js';
-import { findJob } from '../modes/series/abandoned-jobs.js';
-import { LateChangeError, checkLateChanges } from '../modes/series/late-changes.js';
+import { LateChangeError, checkLateChanges } from '../modes/late-changes.js';
 import { startBackgroundService } from '../modes/serving/background.js';
-import { tidyJobs } from '../modes/tidy.js';
 import { askProgramUser, readMachines } from '../modes/variable-sources.js';
 import { ClusterClients } from './up/cluster-clients.js';
 

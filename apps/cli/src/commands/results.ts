@@ -1,12 +1,12 @@
 import type { ClusterClient } from '@das/api-client';
 import { type JobView, api, isJobEnded } from '@das/contracts';
 import { ManifestFolder } from '@das/local-workspaces';
+import { listInterrupted } from '@das/workspace-client';
 import { withJobHint } from '../client/cli-client.js';
 import { withWaitNotes } from '../client/wait-notes.js';
 import type { Context, GlobalOptions } from '../context.js';
 import { UsageError, parseOutputName } from '../core/parse.js';
 import { ExitError, exitCodes } from '../errors.js';
-import { listInterrupted } from '../modes/series/leftovers.js';
 import { printCauses } from '../output/node-statistics.js';
 import { checkOutputFolder } from '../output/destination/output-folder.js';
 import { readRepeatNotes } from '../output/event.js';

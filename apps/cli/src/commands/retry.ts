@@ -13,6 +13,7 @@ import {
 } from '@das/contracts';
 import { ManifestFolder } from '@das/local-workspaces';
 import { followImports, needsFiles } from '@das/sent-files';
+import { awaitAbandonedJob } from '@das/workspace-client';
 import { withWaitNotes } from '../client/wait-notes.js';
 import { type Context, withOneClient, withoutFlags } from '../context.js';
 import { UsageError, findGiven } from '../core/parse.js';
@@ -28,7 +29,6 @@ import {
 import { type Program, checkScriptArguments, isCommand } from '../input/program.js';
 import { inheritMode } from '../modes/choose-mode.js';
 import type { JobMode } from '../modes/mode.js';
-import { awaitAbandonedJob } from '../modes/series/abandoned-jobs.js';
 import { continueOpenJob } from '../modes/serving/background.js';
 import { checkOutput } from '../output/destination/destination.js';
 import { checkOutputFolder } from '../output/destination/output-folder.js';

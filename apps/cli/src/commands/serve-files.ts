@@ -3,13 +3,13 @@ import { findSupervisor, readState, resolveEndpoint, resolveHome } from '@das/cl
 import { succeeds } from '@das/kernel';
 import { sleep } from '@das/platform/basics';
 import { type WorkspaceManifest, ManifestFolder, toWorkspaceId } from '@das/local-workspaces';
+import { tidyEveryMs, tidyJobs } from '@das/workspace-client';
 import { CliClient } from '../client/cli-client.js';
 import { isTrusted, listKnownTokens, listOwnNodes } from '../client/own-cluster.js';
 import type { Context } from '../context.js';
 import { findOwnManifest } from '../modes/serving/background.js';
 import { serveJob } from '../modes/serving/serve-job.js';
 import type { ServedJob } from '../modes/serving/served-job.js';
-import { tidyEveryMs, tidyJobs } from '../modes/tidy.js';
 import { createAdviser, pollNodeStatistics } from '../output/node-statistics.js';
 import { openMountNotes } from '../output/mount-notes.js';
 import { listOwnHosts } from './hosts/open-hosts.js';

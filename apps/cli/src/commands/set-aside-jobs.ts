@@ -1,7 +1,7 @@
 import { api } from '@das/contracts';
-import { formatShellWords, toIsoString } from '@das/kernel';
+import { formatShellWords, toIsoString, formatCount } from '@das/kernel';
 import type { Context, GlobalOptions } from '../context.js';
-import { formatCount, formatTable, toTerminalText } from '../core/format.js';
+import { formatTable, toTerminalText } from '../core/format.js';
 import { UsageError } from '../core/parse.js';
 import { type ConfirmOptions, confirmLoss } from './confirm-loss.js';
 

@@ -1,5 +1,5 @@
 import { formatDuration } from '@das/kernel';
-import { formatNumber, formatTable, toTerminalText } from './format.js';
+import { formatTable, toTerminalText } from './format.js';
 
 it.each([
   [0, '0.0 s'],
@@ -10,12 +10,6 @@ it.each([
   [185_000, '3 min 05 s'],
   [7_620_000, '2 h 07 min'],
 ])('%d ms are %s', (ms, text) => expect(formatDuration(ms)).toBe(text));
-
-it.each([
-  [0, '0'],
-  [999, '999'],
-  [1_234_567, '1,234,567'],
-])('%d is %s', (value, text) => expect(formatNumber(value)).toBe(text));
 
 it('a table can have more rows than a function can have arguments', () => {
   const rows = Array.from({ length: 200_000 }, () => ['a']);

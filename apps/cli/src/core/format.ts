@@ -1,10 +1,3 @@
-/** Formats a number with separators: `12,345,678`. The first call of `toLocaleString` would take longer than a short job. */
-export const formatNumber = (value: number): string => String(Math.round(value)).replace(/\B(?=(?:\d{3}){1,6}$)/g, ',');
-
-/** Formats a number of things: `1 item`, `2,000 items`. */
-export const formatCount = (value: number, what: string): string =>
-  `${formatNumber(value)} ${what}${value === 1 ? '' : 's'}`;
-
 /** Formats a table. Each column is as wide as its widest cell, and columns of numbers are right-aligned. */
 export function formatTable(head: readonly string[], rows: readonly (readonly (string | number)[])[]): string {
   const cells = [head, ...rows.map((row) => row.map(String))];

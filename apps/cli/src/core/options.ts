@@ -8,7 +8,8 @@ import {
   optionUnits,
   parseOption,
 } from '@das/contracts';
-import { UsageError, createValueError } from './parse.js';
+import { createValueError } from '@das/kernel';
+import { UsageError } from './parse.js';
 
 type Field = Pick<OptionField, 'path' | 'flag' | 'unit' | 'choices'>;
 

@@ -1,14 +1,6 @@
 import { formatExactJson } from '@das/input';
 import * as fc from 'fast-check';
-import {
-  UsageError,
-  parseInteger,
-  parseParams,
-  parseParamsFile,
-  parseRange,
-  planLifetime,
-  resolveLanguage,
-} from './parse.js';
+import { UsageError, parseParams, parseParamsFile, parseRange, planLifetime, resolveLanguage } from './parse.js';
 
 describe('ranges', () => {
   it('are parsed as two integers', () =>
@@ -20,18 +12,6 @@ describe('ranges', () => {
   it.each(['', '1', '1:', ':2', '2:1', 'a:b', '1.5:2', '0:99999999999999999'])('cannot be %p', (text) =>
     expect(() => parseRange(text)).toThrow(UsageError),
   );
-});
-
-describe('whole numbers', () => {
-  it('can be the minimum or greater', () => {
-    expect(parseInteger('0', '-', 0)).toBe(0);
-    expect(parseInteger('42', '-', 1)).toBe(42);
-  });
-  it.each(['-1', '1.5', 'x', '', '1e2'])('cannot be %p, and the error names the field', (text) => {
-    expect(() => parseInteger(text, '--retries', 0)).toThrow(
-      expect.objectContaining({ details: { field: '--retries', expected: 'a whole number of at least 0' } }),
-    );
-  });
 });
 
 describe('parameters', () => {

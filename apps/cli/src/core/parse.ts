@@ -1,17 +1,8 @@
 import { type Language, detectLanguage, languages, optionUnits, findLanguage, listExtensions } from '@das/contracts';
 import { parseTypedValue } from '@das/input';
-import { UsageError } from '@das/kernel';
+import { UsageError, createValueError } from '@das/kernel';
 
 export { UsageError };
-
-/** Returns the error for a value that cannot be parsed. `what` completes the sentence "VALUE is not …". */
-export const createValueError = (
-  value: string,
-  what: string,
-  field: string,
-  expected: string,
-  hint?: string,
-): UsageError => new UsageError(`${JSON.stringify(value)} is not ${what}`, { field, expected, hint });
 
 /** Parses a range `A:B`, which contains the integers A to B-1, or `A..B`, which also contains B. @throws UsageError. */
 export function parseRange(text: string): [number, number] {
@@ -34,13 +25,6 @@ export function parseDuration(text: string, field: string): number {
   const ms = optionUnits.duration.parse(text);
   if (typeof ms === 'number') return ms;
   throw createValueError(text, optionUnits.duration.noun, field, optionUnits.duration.expected);
-}
-
-/** Parses a whole number of at least `min`. @throws UsageError. */
-export function parseInteger(text: string, field: string, min: number): number {
-  const value = /^-?\d{1,15}$/.test(text.trim()) ? Number(text) : NaN;
-  if (!(value >= min)) throw createValueError(text, 'valid', field, `a whole number of at least ${min}`);
-  return value;
 }
 
 /** Parses `k=v` pairs. A value that is not valid JSON becomes a text. Numbers keep all their digits. @throws UsageError. */

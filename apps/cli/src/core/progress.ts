@@ -1,7 +1,6 @@
 /* The text that a person sees while a job runs. */
 import { type JobEvent, describePart } from '@das/contracts';
-import { formatDuration } from '@das/kernel';
-import { formatCount, formatNumber } from './format.js';
+import { formatDuration, formatCount, formatNumber } from '@das/kernel';
 
 const barColumns = 28;
 const shortBarColumns = 12;

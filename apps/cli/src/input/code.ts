@@ -15,7 +15,7 @@ import {
 } from '@das/bundles';
 import { type ClusterClient, isCodeStored } from '@das/api-client';
 import { type Language, detectLanguage, limits, hasTrait, listExtensions } from '@das/contracts';
-import { formatBytes } from '@das/kernel';
+import { formatBytes, formatCount } from '@das/kernel';
 import {
   type CodeFiles,
   type ImportGraph,
@@ -28,7 +28,6 @@ import {
 } from '@das/sent-files';
 import type { CodeUpload } from '../client/multipart.js';
 import { sendObjects } from '../client/upload-object.js';
-import { formatCount } from '../core/format.js';
 import { UsageError } from '../core/parse.js';
 import type { ProcessIo } from '../process-io.js';
 import { createUnreadableFileError, readFileBytes } from './read-files.js';

@@ -24,6 +24,7 @@ import {
 } from '@das/local-workspaces';
 import { readSavedIncludes } from '@das/path-rules';
 import { glob } from 'tinyglobby';
+import { toSeriesKey } from '@das/workspace-client';
 import { UsageError } from '../core/parse.js';
 import { resolveNodePath } from '../input/node-paths.js';
 import type { Program } from '../input/program.js';
@@ -32,7 +33,6 @@ import { inheritTransfer } from '../plan/transfer.js';
 import type { ProcessIo } from '../process-io.js';
 import type { Draft } from './mode.js';
 import { findLackingProgram, listNeededPrograms } from './needed-programs.js';
-import { toSeriesKey } from './series/other-series.js';
 
 /** All that a workspace manifest needs besides the job. */
 export interface ManifestSource extends ClusterAccount {

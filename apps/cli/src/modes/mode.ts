@@ -1,11 +1,11 @@
 import type { ClusterClient } from '@das/api-client';
 import type { CommandSpec, JobView } from '@das/contracts';
+import type { FileChanges, JoblogStart } from '@das/workspace-client';
 import type { InputPart, SubmissionParts } from '../client/multipart.js';
 import type { Submission } from '../client/send-submission.js';
 import type { Work } from '../input/run-line/open-values.js';
 import type { FileList } from '../input/list-files.js';
 import type { Program } from '../input/program.js';
-import type { JoblogStart } from '../output/items/log-stamp.js';
 import type { MachinePlan } from '../plan/machines.js';
 import type { ProgramPlan } from '../plan/program.js';
 
@@ -53,9 +53,3 @@ export interface JobMode {
 export const toFileInput = ({ files }: FileList, readLines: InputPart['open']): InputPart[] => [
   { name: files.length === 1 ? (files[0]?.name ?? '') : `${files.length} files`, open: readLines },
 ];
-
-export interface FileChanges {
-  readonly notes: readonly string[];
-  /** Set if kept results belong to an earlier content of their input, and the person has not accepted that. */
-  readonly outdated?: { readonly message: string; readonly advice: string } | undefined;
-}

@@ -9,16 +9,16 @@ import {
   limits,
   surroundingVariables,
 } from '@das/contracts';
-import { formatBytes } from '@das/kernel';
+import { formatBytes, formatCount } from '@das/kernel';
 import { createId, readTimeZone } from '@das/platform/basics';
 import { ManifestFolder } from '@das/local-workspaces';
+import { tidyOpenJobs } from '@das/workspace-client';
 import type { InputPart } from '../client/multipart.js';
 import type { Submission } from '../client/send-submission.js';
 import { submitJob } from '../client/submit.js';
 import { toTraceHeaders } from '../core/trace-headers.js';
 import type { Context } from '../context.js';
 import { toCliError } from '../core/cli-errors.js';
-import { formatCount } from '../core/format.js';
 import { UsageError } from '../core/parse.js';
 import { createCodeParts } from '../input/code.js';
 import { JobFiles } from '../input/file-items.js';
@@ -30,7 +30,6 @@ import type { ModePlan } from '../plan/mode.js';
 import type { ProgramPlan } from '../plan/program.js';
 import type { ProcessIo } from '../process-io.js';
 import { type Draft, type JobMode, type OldCommand, toFileInput } from './mode.js';
-import { tidyOpenJobs } from './tidy.js';
 
 /** Sends all that a job needs to the cluster, so that any node can run it without this machine. */
 export class SandboxMode implements JobMode {

@@ -6,14 +6,19 @@ import type { NodeChoice } from '@das/contracts';
 import { type Clock, parseProcessStat, tryOr } from '@das/kernel';
 import type { WorkspaceManifest } from '@das/local-workspaces';
 import { getUserFolder } from '@das/platform/basics';
+import {
+  type Machines,
+  variableAnswerWaitMs,
+  variablePrompt,
+  decideVariables,
+  findMachines,
+} from '@das/workspace-client';
 import { CliClient, findSupervisedHome, hasHosts } from '../client/cli-client.js';
 import { isTrusted, listOwnNodes } from '../client/own-cluster.js';
 import type { Context } from '../context.js';
-import { variableAnswerWaitMs, variablePrompt } from '../core/variable-question.js';
 import { askOnTerminal, openTerminal, runPromptExclusively } from '../input/ask-terminal.js';
 import { discardKeys, findForegroundSession, printLegibly } from '../input/foreground-terminal.js';
 import type { ProcessIo } from '../process-io.js';
-import { type Machines, decideVariables, findMachines } from './decide-variables.js';
 import { takeLock } from './serving/served-job.js';
 
 const loopbackUrl = /^\w+:\/\/(localhost|127\.[\d.]+|\[::1\])(:|\/|$)/;

@@ -16,18 +16,30 @@ import { createId } from '@das/platform/basics';
 import { type WorkspaceManifest, ManifestFolder, toWorkspaceId, listPlaces } from '@das/local-workspaces';
 import { ItemPaths } from '@das/path-rules';
 import { endManifest } from '@das/file-service';
+import {
+  type JoblogStart,
+  type FileNotes,
+  type Joined,
+  type FileChanges,
+  hasKeptItems,
+  toEnding,
+  joinSeries,
+  endLog,
+  hasJournals,
+  tidyJobs,
+} from '@das/workspace-client';
 import { CliClient } from '../client/cli-client.js';
 import { isTrusted, listKnownTokens, listOwnNodes } from '../client/own-cluster.js';
 import { readAhead } from '../client/multipart.js';
 import type { Submission } from '../client/send-submission.js';
 import { submitJob } from '../client/submit.js';
+import { uploadBytes } from '../client/upload-object.js';
 import { toTraceHeaders } from '../core/trace-headers.js';
 import type { GlobalOptions } from '../context.js';
 import { UsageError } from '../core/parse.js';
 import { askIfTerminal } from '../input/ask-terminal.js';
 import { createCodeParts } from '../input/code.js';
 import type { Program } from '../input/program.js';
-import type { JoblogStart } from '../output/items/log-stamp.js';
 import type { MachinePlan } from '../plan/machines.js';
 import type { ProgramPlan } from '../plan/program.js';
 import {
@@ -39,16 +51,10 @@ import {
 } from './create-manifest.js';
 import { grantItems, readPathItems } from './item-grants.js';
 import { resolveLocalProgram } from './local-program.js';
-import { type FileChanges, type Draft, type JobMode, type OldCommand, toFileInput } from './mode.js';
-import { hasKeptItems, toEnding } from './series/abandoned-jobs.js';
-import type { FileNotes } from './series/file-notes.js';
-import { type Joined, joinSeries } from './series/join-series.js';
-import { endLog } from './series/joblog-index.js';
-import { hasJournals } from './series/leftovers.js';
+import { type Draft, type JobMode, type OldCommand, toFileInput } from './mode.js';
 import { startBackgroundService } from './serving/background.js';
 import { ForegroundService } from './serving/foreground.js';
 import type { ServedJob } from './serving/served-job.js';
-import { tidyJobs } from './tidy.js';
 import { decideCommandVariables } from './variable-sources.js';
 
 /** Leaves the files and the variables of a job on this machine, and writes the workspace manifest with which its nodes run the job (ADR 25). */
@@ -188,7 +194,15 @@ export class WorkspaceMode implements JobMode {
       if (earlier !== undefined) manifests.getGrants(id).inherit(manifests.getGrants(earlier.id));
       this.#itemPaths = new ItemPaths(manifest, manifests.getGrants(id));
       if (hasJournals(manifest)) await manifests.getJournals(id).create();
-      const context = { client, manifests, signal, note: this.note, startedAt: io.startedAt ?? client.clock.now() };
+      const upload = (content: Buffer) => uploadBytes(client, content, signal);
+      const context = {
+        client,
+        manifests,
+        signal,
+        upload,
+        note: this.note,
+        startedAt: io.startedAt ?? client.clock.now(),
+      };
       const consent = {
         acceptsChanges: this.source.acceptsChanges === true,
         acceptsDoubts: this.source.acceptsDoubts === true,
@@ -222,7 +236,7 @@ export class WorkspaceMode implements JobMode {
 
   async #listFileNotes(job: JobView, list: (notes: FileNotes) => Promise<string[]>): Promise<string[]> {
     if (this.#service === undefined) return [];
-    const { FileNotes } = await import('./series/file-notes.js');
+    const { FileNotes } = await import('@das/workspace-client/series/file-notes');
     const context = { ...this.#service.served, earlier: this.#earlierJobs, cwd: this.source.io.cwd };
     return list(new FileNotes(context, job)).catch((error: unknown) => [
       `the files of the items of job ${job.id} could not be checked: ${getErrorMessage(error)}`,

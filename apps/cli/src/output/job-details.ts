@@ -1,6 +1,6 @@
 import type { Report, RunningList, ShareKind } from '@das/contracts';
-import { formatBytes, formatDuration } from '@das/kernel';
-import { formatCount, formatNumber, formatTable } from '../core/format.js';
+import { formatBytes, formatDuration, formatCount, formatNumber } from '@das/kernel';
+import { formatTable } from '../core/format.js';
 
 const shareNames: Readonly<Record<ShareKind, string>> = {
   code: 'your code',

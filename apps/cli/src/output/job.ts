@@ -13,9 +13,17 @@ import {
   optionFields,
   optionUnits,
 } from '@das/contracts';
-import { formatBytes, formatDuration, formatShellWords, markSender, toOneLine } from '@das/kernel';
+import {
+  formatBytes,
+  formatDuration,
+  formatShellWords,
+  markSender,
+  toOneLine,
+  formatCount,
+  formatNumber,
+} from '@das/kernel';
 import { formatChangeable } from '../core/changes.js';
-import { formatCount, formatNumber, toTerminalText } from '../core/format.js';
+import { toTerminalText } from '../core/format.js';
 import { formatShares, listMachineLines, listShares, nameNode } from '../core/status/share-lines.js';
 import { describeRunningItem } from './stall-watch.js';
 import { formatSandboxHint } from './sandbox-hint.js';

@@ -1,7 +1,6 @@
 import type { JobView } from '@das/contracts';
-import type { Cancel, Clock } from '@das/kernel';
+import { type Cancel, type Clock, formatCount } from '@das/kernel';
 import type { Context } from '../context.js';
-import { formatCount } from '../core/format.js';
 import { formatOutcome } from './job.js';
 
 /** A job that succeeds within this time needs neither an announcement nor progress (ms). */

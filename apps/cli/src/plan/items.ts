@@ -1,7 +1,8 @@
 import type { JobOptions } from '@das/contracts';
 import { type FormatOptions, type InputFormat, inputFormats } from '@das/input';
-import type { ItemOptions } from '../core/gnu-options/item-options.js';
-import { UsageError, findGiven, parseInteger, parseRange } from '../core/parse.js';
+import type { ItemOptions } from '@das/gnu-options';
+import { parseInteger } from '@das/kernel';
+import { UsageError, findGiven, parseRange } from '../core/parse.js';
 import type { TypedList } from '../core/syntax/lists.js';
 import type { ItemUse } from '../core/syntax/placeholders.js';
 import type { Complete } from './complete.js';

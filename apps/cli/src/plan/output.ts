@@ -1,4 +1,4 @@
-import type { GnuSettings } from '../core/gnu-options/gnu-option.js';
+import type { GnuSettings } from '@das/gnu-options';
 import { UsageError, findGiven } from '../core/parse.js';
 import type { Complete } from './complete.js';
 

@@ -1,5 +1,5 @@
 import type { TransferOptions } from '@das/local-workspaces';
-import type { GnuSettings } from '../core/gnu-options/gnu-option.js';
+import type { GnuSettings } from '@das/gnu-options';
 import { UsageError } from '../core/parse.js';
 import { spellItem } from '../core/syntax/placeholders.js';
 import type { MachineFlags } from './machines.js';

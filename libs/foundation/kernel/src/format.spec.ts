@@ -1,4 +1,4 @@
-import { formatBytes, formatDuration } from './format.js';
+import { formatBytes, formatDuration, formatNumber } from './format.js';
 
 const mib = 1024 * 1024;
 
@@ -9,6 +9,12 @@ it.each([
   [2 * 1024 * mib, '2 GiB'],
   [5000 * 1024 * mib, '5000 GiB'],
 ])('formatBytes formats %d as %s', (count, text) => expect(formatBytes(count)).toBe(text));
+
+it.each([
+  [0, '0'],
+  [999, '999'],
+  [1_234_567, '1,234,567'],
+])('%d is %s', (value, text) => expect(formatNumber(value)).toBe(text));
 
 describe('formatDuration', () => {
   it('chooses the units by the length of the duration', () => {

@@ -1,3 +1,10 @@
+/** Formats a number with separators: `12,345,678`. The first call of `toLocaleString` would take longer than a short job. */
+export const formatNumber = (value: number): string => String(Math.round(value)).replace(/\B(?=(?:\d{3}){1,6}$)/g, ',');
+
+/** Formats a number of things: `1 item`, `2,000 items`. */
+export const formatCount = (value: number, what: string): string =>
+  `${formatNumber(value)} ${what}${value === 1 ? '' : 's'}`;
+
 /** Formats a size as `512 bytes`, `1.5 KiB` or `2 GiB`, with at most one decimal place. */
 export function formatBytes(bytes: number): string {
   const units = ['bytes', 'KiB', 'MiB', 'GiB'];

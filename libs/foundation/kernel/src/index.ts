@@ -16,9 +16,18 @@ export {
   type Rng,
 } from './time.js';
 export { formatAddress, redactUrls, toDescriptorPath, toLocalHost, trimTrailingSlashes } from './address.js';
+export { createValueError, parseInteger } from './arguments.js';
 export { createRng } from './random.js';
 export { deleteOldest } from './oldest.js';
-export { formatBytes, formatDuration, formatShellWords, markSender, toOneLine } from './format.js';
+export {
+  formatBytes,
+  formatCount,
+  formatDuration,
+  formatNumber,
+  formatShellWords,
+  markSender,
+  toOneLine,
+} from './format.js';
 export { isNestedDeeper } from './json-depth.js';
 export { isSimilar } from './similar.js';
 export { listSecretSpellings, maskedNamesVariable, secretPieceChars } from './secret-spellings.js';

@@ -5,9 +5,9 @@ import type { ClusterClient } from '@das/api-client';
 import { replaceFile } from '@das/atomic-fs';
 import { createNatsKeys, formatCreds, readCredsKey, signUser } from '@das/authority';
 import { type ServiceName, api, findServiceRole, serviceNames } from '@das/contracts';
-import { ignoreMissing } from '@das/kernel';
+import { ignoreMissing, createValueError } from '@das/kernel';
 import type { Context, GlobalOptions } from '../../context.js';
-import { UsageError, createValueError, parseDuration } from '../../core/parse.js';
+import { UsageError, parseDuration } from '../../core/parse.js';
 import { loadClusterAuthority } from './certificate.js';
 
 interface CredentialOptions extends GlobalOptions {

@@ -1,8 +1,9 @@
 import { join, resolve } from 'node:path';
 import { createHome, getAuthorityFile, resolveHomes } from '@das/cluster-home';
 import { setUpDeployment, setUpKubernetes, setUpOwnNats } from '@das/supervisor';
+import { createValueError } from '@das/kernel';
 import type { Context, GlobalOptions } from '../../context.js';
-import { UsageError, createValueError } from '../../core/parse.js';
+import { UsageError } from '../../core/parse.js';
 
 interface SetupOptions extends GlobalOptions {
   readonly out?: string;

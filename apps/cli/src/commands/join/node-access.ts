@@ -1,9 +1,9 @@
 import { type InputOf, api } from '@das/contracts';
 import { readHomeRecord, resolveEndpoint, resolveHomes } from '@das/cluster-home';
-import { toIsoString } from '@das/kernel';
+import { toIsoString, parseInteger } from '@das/kernel';
 import { findSupervisedHome, hasHosts } from '../../client/cli-client.js';
 import type { Context, GlobalOptions } from '../../context.js';
-import { parseDuration, parseInteger } from '../../core/parse.js';
+import { parseDuration } from '../../core/parse.js';
 import { trustLines } from '../../output/cluster/access-lines.js';
 import {
   findOutsideUrl,

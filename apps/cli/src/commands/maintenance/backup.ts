@@ -9,11 +9,10 @@ import {
   resolveHomes,
   resolveToken,
 } from '@das/cluster-home';
-import { formatBytes, ignoreMissing } from '@das/kernel';
+import { formatBytes, ignoreMissing, formatCount } from '@das/kernel';
 import { createToolFinder, readServerRecord } from '@das/embedded-servers';
 import { countStoredJobs, isClusterToken, useDatabase, writeBackup } from '@das/store-core/maintenance';
 import type { Context, GlobalOptions } from '../../context.js';
-import { formatCount } from '../../core/format.js';
 import { UsageError } from '../../core/parse.js';
 import { withSavedSettings } from '../up/saved-start.js';
 import { locateData, requireDatabase, runOnDatabase } from './home-data.js';

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, readdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { createHome } from '@das/cluster-home';
-import { toIsoString } from '@das/kernel';
+import { toIsoString, formatCount } from '@das/kernel';
 import { createHomeDatabase, createToolFinder } from '@das/embedded-servers';
 import {
   checkBackup,
@@ -17,7 +17,6 @@ import {
 } from '@das/store-core/maintenance';
 import { adoptRestoredKeys } from '@das/supervisor';
 import type { Context, GlobalOptions } from '../../context.js';
-import { formatCount } from '../../core/format.js';
 import { UsageError } from '../../core/parse.js';
 import { withSavedSettings } from '../up/saved-start.js';
 import { locateData, runOnDatabase } from './home-data.js';

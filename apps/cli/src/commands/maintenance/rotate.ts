@@ -11,8 +11,8 @@ import {
   useDatabase,
 } from '@das/store-core/maintenance';
 import { replaceHomeSecrets } from '@das/supervisor';
+import { formatCount } from '@das/kernel';
 import type { Context } from '../../context.js';
-import { formatCount } from '../../core/format.js';
 import { UsageError } from '../../core/parse.js';
 import { type ConfirmOptions, confirmLoss } from '../confirm-loss.js';
 import { withSavedSettings } from '../up/saved-start.js';

@@ -1,8 +1,8 @@
 /* Opens the input of `das run`, and prepares a typed command for it. `--dry-run` and the submission share this step, so they cannot differ. */
 import type { Readable } from 'node:stream';
 import { peek } from '@das/input';
+import type { ItemOptions } from '@das/gnu-options';
 import type { Context } from '../../context.js';
-import type { ItemOptions } from '../../core/gnu-options/item-options.js';
 import { UsageError } from '../../core/parse.js';
 import type { Upload } from '../../input/input.js';
 import { type Program, isCommand } from '../../input/program.js';

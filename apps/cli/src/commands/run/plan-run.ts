@@ -1,8 +1,8 @@
 /* Turns a command line into a plan. No other file of `das run` sees the flags: each gets the part of the plan that it needs. */
 import { resolve } from 'node:path';
 import { checkSentFiles } from '@das/sent-files';
+import type { Translated } from '@das/gnu-options';
 import type { Context, GlobalOptions } from '../../context.js';
-import type { Translated } from '../../core/gnu-options/gnu-options.js';
 import { parseJobOptions } from '../../core/options.js';
 import { parseParams, parseParamsFile } from '../../core/parse.js';
 import { resolveFolders, resolveVenv } from '../../input/node-paths.js';

@@ -2,8 +2,8 @@ import { execFile } from 'node:child_process';
 import { homedir } from 'node:os';
 import { isAbsolute, join } from 'node:path';
 import { promisify } from 'node:util';
-import { getErrorMessage, succeeds } from '@das/kernel';
-import { UsageError, createValueError } from '../../core/parse.js';
+import { getErrorMessage, succeeds, createValueError } from '@das/kernel';
+import { UsageError } from '../../core/parse.js';
 import type { ProcessIo } from '../../process-io.js';
 
 /** One service of the system or of the user, and the programs of systemd that manage it. */

@@ -1,8 +1,9 @@
 import { formatList, limits } from '@das/contracts';
 import { type ClusterState, isAlive, readState, resolveOwnHome } from '@das/cluster-home';
+import { formatCount } from '@das/kernel';
 import { hasHosts } from '../../client/cli-client.js';
 import type { Context } from '../../context.js';
-import { formatCount, toTerminalText } from '../../core/format.js';
+import { toTerminalText } from '../../core/format.js';
 import type { MachineFacts, Diagnosis } from '../../core/status/facts.js';
 import { describeHost } from '../../core/status/host-lines.js';
 import { describeJobs } from '../../core/status/job-lines.js';

@@ -1,6 +1,6 @@
 import type { Alert, ClusterEvent, JobRow, NodeView } from '@das/contracts';
-import { formatBytes, formatDuration } from '@das/kernel';
-import { formatCount, formatNumber, formatTable, toTerminalText } from '../../core/format.js';
+import { formatBytes, formatDuration, formatCount, formatNumber } from '@das/kernel';
+import { formatTable, toTerminalText } from '../../core/format.js';
 
 /** The state of the cluster that `das top` shows. */
 export interface TopView {

@@ -12,8 +12,8 @@ import {
 } from '@das/contracts';
 import { type Env, loadConfig } from '@das/platform/basics';
 import { z } from 'zod';
+import { createValueError, parseInteger } from '@das/kernel';
 import type { Context } from '../../context.js';
-import { createValueError, parseInteger } from '../../core/parse.js';
 import { resolveNodePath } from '../../input/node-paths.js';
 import { checkNodeVariables } from '../../input/variables.js';
 import type { StartOptions } from './up-options.js';

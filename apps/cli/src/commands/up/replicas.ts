@@ -1,8 +1,7 @@
 import { type ServerRecord, limits, serverAddressSchema } from '@das/contracts';
 import { resolveToken } from '@das/cluster-home';
-import { formatShellWords, toLocalHost } from '@das/kernel';
+import { formatShellWords, toLocalHost, formatCount } from '@das/kernel';
 import type { Context } from '../../context.js';
-import { formatCount } from '../../core/format.js';
 import { UsageError } from '../../core/parse.js';
 import { isOwnAddress, parsePort } from './up-checks.js';
 import type { StartOptions } from './up-options.js';

@@ -1,6 +1,7 @@
 import { checkHomeIsFree } from '@das/cluster-home';
 import { isPortFree, listenOnce } from '@das/embedded-servers';
-import { UsageError, parseInteger, createValueError } from '../../core/parse.js';
+import { parseInteger, createValueError } from '@das/kernel';
+import { UsageError } from '../../core/parse.js';
 import type { ProcessIo } from '../../process-io.js';
 
 const portMax = 65_535;

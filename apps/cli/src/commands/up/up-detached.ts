@@ -9,7 +9,7 @@ import { openLog } from '@das/embedded-servers';
 import { type Context, withPrefix } from '../../context.js';
 import { createDetachedStdio } from '../../detached-stdio.js';
 import { ExitError, exitCodes, formatErrorAsText, toExitCode } from '../../errors.js';
-import { listWaitingJobs } from '../../modes/series/waiting-jobs.js';
+import { listWaitingJobs } from '../../modes/waiting-jobs.js';
 import { formatHomeCommand } from '../../output/cluster/command-lines.js';
 import { printCluster } from '../../output/cluster/running-cluster.js';
 import { type ProcessIo, ignoredSignalsVariable } from '../../process-io.js';

@@ -1,8 +1,9 @@
 import type { StartValues } from '@das/contracts';
 import type { RelayChoices } from '@das/relay';
 import { findLocalAddress } from '@das/supervisor';
+import { createValueError } from '@das/kernel';
 import type { Context } from '../../context.js';
-import { UsageError, createValueError } from '../../core/parse.js';
+import { UsageError } from '../../core/parse.js';
 import type { ConfirmOptions } from '../confirm-loss.js';
 import { parsePort } from './up-checks.js';
 

@@ -1,6 +1,6 @@
 /* Cuts a stream into the blocks of `--pipe`. The places are those of GNU parallel, so that `wc -l` prints the same numbers. */
 import { encodeExactly } from '@das/bundles';
-import type { ItemOptions } from '../gnu-options/item-options.js';
+import type { ItemOptions } from '@das/gnu-options';
 import { UsageError } from '../parse.js';
 
 const blockBytesDefault = 2 ** 20;

@@ -1,5 +1,5 @@
 /* Joins several lines to one item, for `-n`, `-X` and their relatives. */
-import type { ItemOptions } from '../gnu-options/item-options.js';
+import type { ItemOptions } from '@das/gnu-options';
 import type { Batches } from './lines.js';
 
 /** The values of one line, or of one combination of lines. */

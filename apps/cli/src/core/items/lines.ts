@@ -1,9 +1,9 @@
 /* Cuts input into lines, and lines into values, as GNU parallel does. A byte that is not UTF-8 becomes a lone surrogate. */
 import { decodeExactly, encodeExactly } from '@das/bundles';
 import { limits } from '@das/contracts';
-import { tryOr } from '@das/kernel';
-import type { ItemOptions } from '../gnu-options/item-options.js';
-import { UsageError, createValueError } from '../parse.js';
+import { tryOr, createValueError } from '@das/kernel';
+import type { ItemOptions } from '@das/gnu-options';
+import { UsageError } from '../parse.js';
 
 /** A stream in batches. A batch has what one chunk of the input completes, so a slow source delays nothing. */
 export type Batches<Element> = AsyncIterable<readonly Element[]> | Iterable<readonly Element[]>;

@@ -1,7 +1,7 @@
 /* Turns the lines of a command's input into items with values, by the rules of GNU parallel (ADR 24). */
 import type { ValueRules } from '@das/contracts/parallel';
+import type { ItemOptions } from '@das/gnu-options';
 import { type List, combineLists } from '../syntax/lists.js';
-import type { ItemOptions } from '../gnu-options/item-options.js';
 import { UsageError } from '../parse.js';
 import { type CommandSizeLimits, type Row, groupRows, isGrouped } from './groups.js';
 import { type Batches, parseColumnSeparator, selectLines, trimValue } from './lines.js';

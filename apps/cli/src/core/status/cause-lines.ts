@@ -10,9 +10,8 @@ import {
   hasAnnotation,
 } from '@das/contracts';
 import { includeFile } from '@das/contracts/file-protocol';
-import { markSender, shortenPath } from '@das/kernel';
+import { markSender, shortenPath, formatCount } from '@das/kernel';
 import type { NeededPath } from '@das/path-rules/core';
-import { formatCount } from '../format.js';
 import { adviseOnSecrets, avoidSecret } from './secret-bypasses.js';
 import { formatMachines, isNamed } from './share-lines.js';
 

@@ -6,8 +6,8 @@ import {
   limits,
   listOutages,
 } from '@das/contracts';
+import { formatCount } from '@das/kernel';
 import { isLoopbackUrl, restoreTunnel } from '../cli-errors.js';
-import { formatCount } from '../format.js';
 import type { ClusterFacts, LocalNode, MachineFacts, Probe, Diagnosis } from './facts.js';
 
 /* Turns the facts of an outage into causes and next steps. A cause hides its consequences, so that the first step is the right one. */

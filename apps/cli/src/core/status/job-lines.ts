@@ -1,5 +1,5 @@
 import { type JobRow, type NodeView, isAvailable } from '@das/contracts';
-import { formatCount, formatNumber } from '../format.js';
+import { formatCount, formatNumber } from '@das/kernel';
 
 /** The open jobs that the user may see. */
 export interface OpenJobs {

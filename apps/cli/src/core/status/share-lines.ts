@@ -1,7 +1,6 @@
 /* The texts about the items that each machine has run. */
 import { type NodeStatistics, type JobView, type MachineShare, type Shares, formatList } from '@das/contracts';
-import { formatBytes } from '@das/kernel';
-import { formatCount, formatNumber } from '../format.js';
+import { formatBytes, formatCount, formatNumber } from '@das/kernel';
 
 /** One line has room for this number of machines. */
 const namedMax = 3;

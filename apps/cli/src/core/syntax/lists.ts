@@ -1,7 +1,7 @@
 /* The lists of items after `:::` and `::::`. */
 import { changesAsNumber } from '@das/input';
-import { formatNumber } from '../format.js';
-import type { ItemOptions } from '../gnu-options/item-options.js';
+import { formatNumber } from '@das/kernel';
+import type { ItemOptions } from '@das/gnu-options';
 import { UsageError } from '../parse.js';
 
 /** A list in the command line: its words, or the file with its lines. `-` is standard input. */

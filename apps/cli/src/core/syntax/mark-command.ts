@@ -1,6 +1,11 @@
 /* Finds where the flags of `das run` end. The parser takes flags anywhere, so `--` must protect a command and its items. */
-import { type Translated, type UsedGnuOption, findGnuOption, translateGnuOptions } from '../gnu-options/gnu-options.js';
-import { schedulingTable } from '../gnu-options/scheduling-table.js';
+import {
+  type Translated,
+  type UsedGnuOption,
+  findGnuOption,
+  translateGnuOptions,
+  schedulingTable,
+} from '@das/gnu-options';
 import { UsageError } from '../parse.js';
 import { isSeparator } from './lists.js';
 import { namesItem } from './placeholders.js';

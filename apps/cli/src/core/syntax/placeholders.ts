@@ -4,7 +4,7 @@
  */
 import { type PlaceholderRules, type ValueRules, findPlaceholders, placeholderPattern } from '@das/contracts/parallel';
 import { formatShellWords } from '@das/kernel';
-import { checkPerl } from '../gnu-options/refused-table.js';
+import { checkPerl } from '@das/gnu-options';
 import { UsageError } from '../parse.js';
 
 /** How a command gets its items. */

@@ -1,6 +1,5 @@
 /* Reads one flag of `das run`. The rules are those of Getopt::Long, which GNU parallel uses: `-j4`, `-kj 4`, `--jobs=4`. */
-import type { GnuOption } from '../gnu-options/gnu-option.js';
-import { type UsedGnuOption, findAbbreviated, findGnuOption } from '../gnu-options/gnu-options.js';
+import { type GnuOption, type UsedGnuOption, findAbbreviated, findGnuOption } from '@das/gnu-options';
 import { UsageError } from '../parse.js';
 import { isSeparator } from './lists.js';
 

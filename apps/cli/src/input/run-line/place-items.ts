@@ -1,6 +1,8 @@
 /* Connects a typed command with its items: it gets the rules of its placeholders, and the item if it has none. */
 import type { CommandSpec } from '@das/contracts';
 import { type ValueRules, runsItems } from '@das/contracts/parallel';
+import { checkPerl } from '@das/gnu-options';
+import { formatCount } from '@das/kernel';
 import {
   type Placing,
   findMissingPosition,
@@ -9,8 +11,6 @@ import {
   quoteWords,
   spellItem,
 } from '../../core/syntax/placeholders.js';
-import { checkPerl } from '../../core/gnu-options/refused-table.js';
-import { formatCount } from '../../core/format.js';
 import type { Row } from '../../core/items/groups.js';
 import { UsageError } from '../../core/parse.js';
 import type { ItemPlan } from '../../plan/items.js';

@@ -12,11 +12,11 @@ import {
   compareMachineFingerprints,
   readNodeFingerprint,
 } from '@das/local-workspaces';
+import { readUnflushed } from '@das/workspace-client';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
 import { createDetachedStdio } from '../../detached-stdio.js';
 import { ignoredSignalsVariable } from '../../process-io.js';
-import { readUnflushed } from '../series/unflushed.js';
 import { type ServedJob, takeServiceLock } from './served-job.js';
 
 type Starter = Pick<Context, 'io' | 'options'>;

@@ -1,6 +1,6 @@
 import { type MembersView, type NodeSummary, type ServiceSummary, formatInstances } from '@das/contracts';
-import { formatDuration } from '@das/kernel';
-import { formatCount, formatNumber, formatTable } from '../../core/format.js';
+import { formatDuration, formatCount, formatNumber } from '@das/kernel';
+import { formatTable } from '../../core/format.js';
 
 /** Formats the members of the gossip protocol, as one node sees them. */
 export function formatMembers({ reportedBy, members: list, gossip }: MembersView): string {

@@ -1,10 +1,9 @@
 /* Applies the options of GNU parallel that shape the output. Import this module only when it is needed: it loads a parser of shell text. */
 import { decodeExactly, encodeExactly } from '@das/bundles';
 import type { CommandOutcome, CommandSpec, JobView } from '@das/contracts';
+import { type ResultPaths, nameResultFiles, nameResultFolder, unescapeText, createTagger } from '@das/gnu-options';
+import type { JoblogStart } from '@das/workspace-client';
 import type { Context } from '../../context.js';
-import { type ResultPaths, nameResultFiles, nameResultFolder } from '../../core/gnu-options/output-files.js';
-import { unescapeText } from '../../core/gnu-options/item-options.js';
-import { createTagger } from '../../core/gnu-options/tag-lines.js';
 import { type ItemCommand, type ItemRenderer, createItemRenderer } from '../../core/items/render-item.js';
 import { UsageError } from '../../core/parse.js';
 import type { OutputPlan } from '../../plan/output.js';
@@ -12,7 +11,6 @@ import type { GnuPrinting, JobReader, OutputSource } from './command-results.js'
 import { saveResult, toJoblogEntry } from './item-files.js';
 import type { Decoration, ReadObject } from './item-printer.js';
 import { Joblog, type ToEntry } from './joblog.js';
-import type { JoblogStart } from './log-stamp.js';
 
 export class GnuOutput implements GnuPrinting {
   #command: ItemCommand = { run: 'shell', text: '' };

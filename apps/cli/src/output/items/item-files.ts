@@ -6,12 +6,7 @@ import { encodeExactly } from '@das/bundles';
 import { type CommandOutcome, countOutputBytes, outputStreams, readOutputBytes } from '@das/contracts';
 import { flushFolder } from '@das/atomic-fs';
 import { ignoreMissing, succeeds } from '@das/kernel';
-import {
-  type JoblogEntry,
-  type ResultPaths,
-  formatJoblogLine,
-  joblogHeader,
-} from '../../core/gnu-options/output-files.js';
+import { type JoblogEntry, type ResultPaths, formatJoblogLine, joblogHeader } from '@das/gnu-options';
 import { type ProcessIo, toOutputError } from '../../process-io.js';
 import type { ReadObject } from './item-printer.js';
 

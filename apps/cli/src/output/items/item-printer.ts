@@ -8,7 +8,7 @@ import {
   readOutputBytes,
   splitPages,
 } from '@das/contracts';
-import { createTagger } from '../../core/gnu-options/tag-lines.js';
+import { createTagger } from '@das/gnu-options';
 import { alignToLines } from '../../core/whole-lines.js';
 
 /** Each piece can overwrite the previous one, so a reader must copy what it keeps. */

@@ -10,15 +10,14 @@ import {
   parseCommandOutcome,
   skippedRangesMax,
 } from '@das/contracts';
-import { type LogChanges, LoggedRuns } from '../../core/gnu-options/logged-runs.js';
-import { type JoblogEntry, listLoggedRanges } from '../../core/gnu-options/output-files.js';
+import { type LogChanges, type JoblogEntry, LoggedRuns, listLoggedRanges } from '@das/gnu-options';
+import { type JoblogStart, toLogStamp } from '@das/workspace-client';
 import { UsageError } from '../../core/parse.js';
 import type { OutputPlan } from '../../plan/output.js';
 import type { ProcessIo } from '../../process-io.js';
 import type { JobReader, OutputSource } from './command-results.js';
 import { JoblogFile, readJoblog } from './item-files.js';
 import { type SlotCommand, checkLogNumbers } from './log-numbers.js';
-import { type JoblogStart, toLogStamp } from './log-stamp.js';
 
 /** Returns the line for an item of the job that `reader` reads. */
 export type ToEntry = (outcome: CommandOutcome, reader: JobReader) => Promise<JoblogEntry>;

@@ -1,6 +1,6 @@
 import { type CommandOutcome, type JobEvent, type OutputStream, nameItem, outputStreams } from '@das/contracts';
 import type { Cancel, Clock } from '@das/kernel';
-import { measureLines } from '../../core/gnu-options/tag-lines.js';
+import { measureLines } from '@das/gnu-options';
 import type { ItemPrinter, RunPrinter } from './item-printer.js';
 
 /** Time for which the lines of an item wait for the earlier items (ms). So short items still appear in their order. */

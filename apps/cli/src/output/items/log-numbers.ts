@@ -1,7 +1,7 @@
 /* A job log that belongs to no series of this folder connects its lines with the items only by their numbers (ADR 26). */
 import { decodeExactly } from '@das/bundles';
 import { toOneLine } from '@das/kernel';
-import { readLoggedCommands } from '../../core/gnu-options/output-files.js';
+import { readLoggedCommands } from '@das/gnu-options';
 import { UsageError } from '../../core/parse.js';
 
 /** Returns the command of one item for a value of `{%}`. */

@@ -15,7 +15,7 @@ import {
   parseDecisions,
   parseVariableAnswer,
 } from '@das/local-workspaces';
-import { explainStay, formatVariableQuestion } from '../core/variable-question.js';
+import { explainStay, formatVariableQuestion } from './variable-question.js';
 
 /** The machines that could run a job. */
 export interface Machines {

@@ -1,5 +1,5 @@
 /* The table of the options of GNU parallel. The parser, the refusals and the page for users of GNU parallel follow from it. */
-import { UsageError } from '../parse.js';
+import { UsageError } from '@das/kernel';
 import type { GnuOption, GnuSettings } from './gnu-option.js';
 import { itemTable } from './item-table.js';
 import { outputTable } from './output-table.js';

@@ -3,7 +3,7 @@ import { readFileSync, readdirSync, lstatSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { toWorkspaceId } from '@das/local-workspaces';
-import { StubCluster, view } from '../../testing/stub-cluster.js';
+import { StubCluster, view } from '../testing/stub-cluster.js';
 
 const stub = StubCluster.forTests();
 /** The state in which the next job ends. */

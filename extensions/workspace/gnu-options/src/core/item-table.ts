@@ -1,5 +1,4 @@
-import { formatShellWords } from '@das/kernel';
-import { UsageError, createValueError, parseInteger } from '../parse.js';
+import { formatShellWords, UsageError, createValueError, parseInteger } from '@das/kernel';
 import type { AcceptedGnuOption, GnuOption, TransferFiles } from './gnu-option.js';
 import { type ItemOptions, parseAmount, unescapeText } from './item-options.js';
 

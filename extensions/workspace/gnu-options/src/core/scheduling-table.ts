@@ -1,4 +1,4 @@
-import { UsageError, createValueError } from '../parse.js';
+import { UsageError, createValueError } from '@das/kernel';
 import type { GnuOption } from './gnu-option.js';
 
 const secondsOf: Readonly<Record<string, number>> = { ms: 0.001, s: 1, m: 60, h: 3_600, d: 86_400 };

@@ -4,7 +4,7 @@ import { type Clock, succeeds } from '@das/kernel';
 import { sleep } from '@das/platform/basics';
 import type { ClusterAccount, ManifestFolder } from '@das/local-workspaces';
 import { tidyManifests } from '@das/file-service';
-import { findJob, stopAbandonedJobs, toEnding } from './series/abandoned-jobs.js';
+import { findJob, stopAbandonedJobs, toEnding } from './abandoned-jobs.js';
 
 /** Time for which the manifests of other jobs may delay the end of a command (ms). */
 const tidyMs = 2_000;

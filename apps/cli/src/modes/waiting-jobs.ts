@@ -1,9 +1,9 @@
 import { isJobEnded } from '@das/contracts';
 import { succeeds } from '@das/kernel';
 import { ClientWatch, ManifestFolder } from '@das/local-workspaces';
-import { CliClient } from '../../client/cli-client.js';
-import type { Context } from '../../context.js';
-import { findJob, stopAbandonedJobs } from './abandoned-jobs.js';
+import { findJob, stopAbandonedJobs } from '@das/workspace-client';
+import { CliClient } from '../client/cli-client.js';
+import type { Context } from '../context.js';
 
 /** Time limit for the list of the waiting jobs (ms). */
 const listMs = 3_000;

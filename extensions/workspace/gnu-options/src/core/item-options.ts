@@ -1,6 +1,6 @@
 /* The settings with which GNU options say what the items of a command are. */
 import type { ValueRules } from '@das/contracts/parallel';
-import { createValueError } from '../parse.js';
+import { createValueError } from '@das/kernel';
 
 /** How the bytes of standard input are cut into blocks. */
 export interface BlockOptions {

@@ -1,15 +1,19 @@
 /* Names the items whose files the person must look at, with the line that runs them (ADR 26). */
 import { relative } from 'node:path';
 import type { JobView } from '@das/contracts';
-import { parseTime } from '@das/kernel';
+import { parseTime, formatCount } from '@das/kernel';
 import { type NamedFile, NamedFiles } from '@das/local-workspaces';
-import { formatCount } from '../../core/format.js';
-import type { FileChanges } from '../mode.js';
 import { hasKeptItems } from './abandoned-jobs.js';
 import { type InDoubtItem, type InDoubtContext, mayRepeat, readInDoubtItems } from './in-doubt-items.js';
 import { formatNames, replaceControlCharacters } from './names.js';
 import { formatRerunLine } from './rerun-line.js';
 import { type EarlierRun, readItems, readResultTimes, readRuns } from './result-times.js';
+
+export interface FileChanges {
+  readonly notes: readonly string[];
+  /** Set if kept results belong to an earlier content of their input, and the person has not accepted that. */
+  readonly outdated?: { readonly message: string; readonly advice: string } | undefined;
+}
 
 /** A larger comparison would delay the output for seconds. */
 const compared = { itemsMax: 100_000, jobsMax: 200 };

@@ -1,7 +1,7 @@
 import { open } from 'node:fs/promises';
 import type { Ranges, Series } from '@das/contracts';
 import type { LogStamp } from '@das/local-workspaces';
-import type { LogChanges } from '../../core/gnu-options/logged-runs.js';
+import type { LogChanges } from '@das/gnu-options';
 
 /** The file of `--joblog` before a job. */
 export interface JoblogStart {

@@ -1,6 +1,5 @@
 /* The journals and the records of an ended job can have items that the cluster lacks (ADR 26). */
 import { isUtf8 } from 'node:buffer';
-import { createHash } from 'node:crypto';
 import {
   type JobView,
   type OutputBytes,
@@ -23,9 +22,9 @@ import {
   readInputStamp,
   readMachineFingerprint,
 } from '@das/local-workspaces';
-import { uploadObject } from '../../client/upload-object.js';
-import { type OwnJobs, findJob } from './abandoned-jobs.js';
+import { findJob } from './abandoned-jobs.js';
 import { findInterruptions } from './interruptions.js';
+import type { MemberContext } from './members.js';
 import { formatNames } from './names.js';
 import { completeFlush, readUnflushed } from './unflushed.js';
 
@@ -76,7 +75,7 @@ export async function describeChangedInputs(manifests: ManifestFolder, id: strin
  * @throws file system errors, and the errors of requests.
  */
 export async function sendLeftovers(
-  own: OwnJobs,
+  own: MemberContext,
   id: string,
   localRecord: LocalJobRecord & { readonly job: string },
 ): Promise<Omit<SeriesJob, 'job'> & { readonly lines: readonly string[] }> {
@@ -99,7 +98,7 @@ export async function sendLeftovers(
   return {
     lines,
     ...(lines.length > 0 && {
-      finished: await upload(own, Buffer.concat(lines.map((line) => Buffer.from(`${line}\n`)))),
+      finished: await own.upload(Buffer.concat(lines.map((line) => Buffer.from(`${line}\n`)))),
     }),
     ...(interrupted.length > 0 && { interrupted: interrupted.slice(0, seriesEntriesMax) }),
     ...(ranges.length > 0 && { uncertain: ranges }),
@@ -107,16 +106,6 @@ export async function sendLeftovers(
     ...(inDoubt.length > 0 && { inDoubt }),
     ...(own.manifests.getGrants(id).read('begun').values.length > 0 && { hasBegunRemotely: true }),
   };
-}
-
-/** Returns the digest of the new object. @throws the errors of requests. */
-export async function upload(
-  { client, signal = new AbortController().signal }: OwnJobs,
-  content: Buffer,
-): Promise<string> {
-  const sha256 = createHash('sha256').update(content).digest('hex');
-  await uploadObject(client, { content, sha256, bytes: content.length }, signal);
-  return sha256;
 }
 
 /** Only a node can hide the values of `--env` in standard error. So with `hasSecrets`, that stream stays on this machine. */

@@ -32,6 +32,8 @@ export interface MemberContext extends OwnJobs {
   readonly note: (message: string) => void;
   /** The time at which the person has started this command (ms since 1970). */
   readonly startedAt: number;
+  /** Stores bytes as an object, and returns its digest. @throws the errors of requests. */
+  readonly upload: (content: Buffer) => Promise<string>;
 }
 
 /** The jobs before a new one. All methods throw file system errors and the errors of requests, and list the newest job first. */

@@ -1,4 +1,4 @@
-import { UsageError } from '../parse.js';
+import { UsageError } from '@das/kernel';
 import type { RefusedGnuOption } from './gnu-option.js';
 
 /** The way to change an item before the command gets it. */

@@ -8,11 +8,10 @@ import {
   toWorkspaceId,
 } from '@das/local-workspaces';
 import pMap from 'p-map';
-import { formatCount, formatNumber } from '../../core/format.js';
-import type { JoblogStart } from '../../output/items/log-stamp.js';
-import type { Draft } from '../mode.js';
+import { formatCount, formatNumber } from '@das/kernel';
+import type { JoblogStart } from './log-stamp.js';
 import { findJob } from './abandoned-jobs.js';
-import { type CheckContext, EnvironmentCheck } from './environment-check.js';
+import { type CheckContext, type SeriesDraft, EnvironmentCheck } from './environment-check.js';
 import { describeChangedInputs, listInterrupted, sendLeftovers } from './leftovers.js';
 import {
   type KnownLog,
@@ -42,7 +41,7 @@ export async function joinSeries(
   context: JoinContext,
   manifest: WorkspaceManifest,
   given: SeriesPosition,
-  draft: Draft,
+  draft: SeriesDraft,
   resubmitted?: string,
 ): Promise<Joined> {
   const { number, earlier } = await context.manifests.getSeries(given.key).add(toWorkspaceId(manifest.key));
@@ -90,7 +89,7 @@ const isNew = ({ stamp }: JoblogStart, [newest]: readonly FoundMember[]): boolea
   stamp === undefined || (stamp.bytes === 0 && (newest === undefined || (newest.log?.bytes ?? 0) > 0));
 
 /** A job can feed the next one of its series through a pipe. It has then succeeded before that input ends. */
-function toConflictingJob({ job, isOpen, localRecord }: FoundMember, { close }: Draft): SeriesJob {
+function toConflictingJob({ job, isOpen, localRecord }: FoundMember, { close }: SeriesDraft): SeriesJob {
   const mayFeedPipe = close !== undefined && (isOpen || localRecord?.ending?.isComplete === true);
   return { job: jobIdSchema.parse(job), isOpen: !mayFeedPipe };
 }

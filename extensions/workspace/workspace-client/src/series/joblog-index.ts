@@ -7,9 +7,8 @@ import {
   type ManifestFolder,
   isOwnLog,
 } from '@das/local-workspaces';
-import { type LogChanges, untimedRun } from '../../core/gnu-options/logged-runs.js';
-import { type JoblogStart, readLogStamp } from '../../output/items/log-stamp.js';
-import { upload } from './leftovers.js';
+import { type LogChanges, untimedRun } from '@das/gnu-options';
+import { type JoblogStart, readLogStamp } from './log-stamp.js';
 import type { FoundMember, MemberContext } from './members.js';
 
 export type KnownLog = JoblogStart & LogChanges;
@@ -57,7 +56,7 @@ export async function sendRemovedRuns(
     context.note(
       'a removed line of the joblog belongs to an item without an exit code; only --resume-failed runs it again',
     );
-  return removed.length === 0 ? undefined : upload(context, Buffer.from(`${removed.join('\n')}\n`));
+  return removed.length === 0 ? undefined : context.upload(Buffer.from(`${removed.join('\n')}\n`));
 }
 
 /** Returns how many of the newest jobs can have items without a line. Each job that continues a log adds the lines of the earlier ones. */

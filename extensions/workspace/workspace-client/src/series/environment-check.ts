@@ -11,10 +11,19 @@ import {
   listNamedVariables,
   toFunctionName,
 } from '@das/local-workspaces';
-import { UsageError } from '../../core/parse.js';
-import type { Draft } from '../mode.js';
+import { UsageError } from '@das/kernel';
+import type { JoblogStart } from './log-stamp.js';
 import type { FoundMember, MemberContext } from './members.js';
 import type { RecordedJob } from './other-series.js';
+
+/** What a series must know of a job that is ready to be submitted. */
+export interface SeriesDraft {
+  readonly spec: Readonly<Record<string, unknown>>;
+  readonly retryOf?: string;
+  readonly joblog?: JoblogStart | undefined;
+  /** Closes an input that can be read only once. Undefined for other inputs. */
+  readonly close?: (() => void) | undefined;
+}
 
 export interface CheckContext extends Pick<MemberContext, 'manifests' | 'note'> {
   /** `--yes`. */
@@ -39,7 +48,7 @@ export class EnvironmentCheck {
   constructor(
     private readonly context: CheckContext,
     manifest: WorkspaceManifest,
-    private readonly draft: Pick<Draft, 'spec' | 'retryOf' | 'joblog'>,
+    private readonly draft: SeriesDraft,
   ) {
     const namesAll = !runsItems(manifest.shellText ?? '', manifest.code.command?.values);
     this.#acceptsAll = context.acceptsChanges || (draft.joblog?.isResumed === true && namesAll);

@@ -3,8 +3,7 @@ import { api } from '@das/contracts';
 import { FakeClock } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import { type WorkspaceManifest, ManifestFolder, toWorkspaceId, readMachineFingerprint } from '@das/local-workspaces';
-import { view } from '../../testing/stub-cluster.js';
-import { tidyOpenJobs } from '../tidy.js';
+import { tidyOpenJobs } from './tidy.js';
 import { awaitAbandonedJob, stopAbandonedJobs } from './abandoned-jobs.js';
 
 interface Case {
@@ -24,7 +23,14 @@ const workspace = toWorkspaceId(key);
 
 /** Returns a client of a cluster with one job, and the changes that it has been asked for. */
 function createCluster({ job: fields, isUnknown, isLate, slowRequests = 0 }: Case) {
-  const job = view('running', { workspace, ...fields });
+  const job = {
+    id: 'j-1',
+    state: 'running',
+    items: { total: 3, final: true, committed: 1, failed: 0 },
+    openParts: 0,
+    workspace,
+    ...fields,
+  };
   const changes: string[] = [];
   async function call(operation: unknown, { concurrency }: { concurrency?: number }): Promise<object> {
     if (operation === api.getJobDefaults) return { cluster: 'c', database: 'd', user: 'ann' };

@@ -1,7 +1,7 @@
 import { ManifestFolder } from '@das/local-workspaces';
 import { findLateReplay } from '@das/file-service';
-import type { Context } from '../../context.js';
-import { UsageError } from '../../core/parse.js';
+import type { Context } from '../context.js';
+import { UsageError } from '../core/parse.js';
 
 /** The files of a folder have changed after the shell has expanded the line of a job. */
 export class LateChangeError extends UsageError {}

@@ -1,4 +1,4 @@
-import { UsageError } from '../parse.js';
+import { UsageError } from '@das/kernel';
 import type { GnuOption } from './gnu-option.js';
 import { checkPerl } from './refused-table.js';
 

@@ -1,0 +1,4 @@
+export default {
+  displayName: 'gnu-options',
+  preset: '../../../jest.preset.mjs',
+};

@@ -1,0 +1,4 @@
+export default {
+  displayName: 'workspace-client',
+  preset: '../../../jest.preset.mjs',
+};
