@@ -9,7 +9,7 @@ import { type Context, type GlobalOptions, withOneClient, withPrefix } from '../
 import { type PlacementOptions, execFields, parseJobOptions } from '../core/options.js';
 import { UsageError } from '../core/parse.js';
 import { ExitError, exitCodes, formatErrorAsText, toErrorText } from '../errors.js';
-import { sendLargeFiles } from '../input/code.js';
+import { sendLargeFiles } from '../input/send-code.js';
 import { resolveFolders } from '../input/node-paths.js';
 import { createBareOrigin } from '../input/origin.js';
 import type { Program } from '../input/program.js';

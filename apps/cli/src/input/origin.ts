@@ -11,7 +11,7 @@ import { UsageError } from '../core/parse.js';
 import type { ItemPlan } from '../plan/items.js';
 import type { Downloads, OutputPlan } from '../plan/output.js';
 import type { ProgramPlan } from '../plan/program.js';
-import { findCodeFiles } from './code.js';
+import { findCodeFiles } from './bundle-code.js';
 import { findFiles } from './find-files.js';
 
 /* A job stores which local files it came from and where its result goes, so that `das retry` can continue with them. */

@@ -6,7 +6,8 @@ import { checkSentFiles, followImports, needsFiles } from '@das/sent-files';
 import { UsageError, resolveLanguage } from '../core/parse.js';
 import type { ProgramPlan } from '../plan/program.js';
 import type { ProcessIo } from '../process-io.js';
-import { type Code, checkCodeOptions, isArchive, isFolder, openBundle, withIncludedFiles } from './code.js';
+import { type Code, checkCodeOptions, isArchive, isFolder } from './code.js';
+import { openBundle, withIncludedFiles } from './bundle-code.js';
 import { readFileBytes } from './read-files.js';
 
 /** The code of a job, in the form that the API expects. */

@@ -20,7 +20,7 @@ import { toTraceHeaders } from '../core/trace-headers.js';
 import type { Context } from '../context.js';
 import { toCliError } from '../core/cli-errors.js';
 import { UsageError } from '../core/parse.js';
-import { createCodeParts } from '../input/code.js';
+import { createCodeParts } from '../input/send-code.js';
 import { JobFiles } from '../input/file-items.js';
 import { type FileList, checkSentList } from '../input/list-files.js';
 import { type Program, isCommand, resolveProgram } from '../input/program.js';

@@ -38,7 +38,7 @@ import { toTraceHeaders } from '../core/trace-headers.js';
 import type { GlobalOptions } from '../context.js';
 import { UsageError } from '../core/parse.js';
 import { askIfTerminal } from '../input/ask-terminal.js';
-import { createCodeParts } from '../input/code.js';
+import { createCodeParts } from '../input/send-code.js';
 import type { Program } from '../input/program.js';
 import type { MachinePlan } from '../plan/machines.js';
 import type { ProgramPlan } from '../plan/program.js';

@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { createTestFolder } from '@das/testing/folder';
 import { type Program, resolveCommand } from '../program.js';
-import { withIncludedFiles } from '../code.js';
+import { withIncludedFiles } from '../bundle-code.js';
 import { withItemFiles } from './item-files.js';
 import { toUpload } from './open-lists.js';
 

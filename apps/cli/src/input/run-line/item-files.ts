@@ -9,7 +9,7 @@ import { createSendingTest } from '@das/sent-files';
 import { keptBytesMax } from '../../client/multipart.js';
 import type { ModePlan } from '../../plan/mode.js';
 import type { ProcessIo } from '../../process-io.js';
-import { withFiles } from '../code.js';
+import { withFiles } from '../bundle-code.js';
 import type { Upload } from '../input.js';
 import { resolveFolders } from '../node-paths.js';
 import { isCommand } from '../program.js';
