@@ -1,4 +1,4 @@
-import { formatBytes } from '@das/kernel';
+import { formatBytes, removeDuplicates } from '@das/kernel';
 import { useRef } from 'react';
 import { formatCount } from '../format.js';
 import { Button } from '../ui/panel.js';
@@ -26,7 +26,7 @@ export function IncludedField({ draft, change }: Props) {
     input.current?.click();
   };
   const add = (field: HTMLInputElement): void => {
-    setIncluded([...new Map([...files, ...takeFiles(field)].map((file) => [getFilePath(file), file])).values()]);
+    setIncluded(removeDuplicates([...files, ...takeFiles(field)], getFilePath));
   };
   const roots = listRoots(files);
   const names = `${roots.slice(0, namedMax).join(', ')}${roots.length > namedMax ? ', …' : ''}`;

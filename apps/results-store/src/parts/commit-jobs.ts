@@ -1,5 +1,6 @@
 import { type WeakSandbox, isWeak } from '@das/contracts';
 import { addNodeWork, completesJob, isWholeResult } from '@das/store-core';
+import { removeDuplicates } from '@das/kernel';
 import type { WriteAtCommit, Query } from '../database/database.service.js';
 import type { CommitReply, CommitTask, AcceptedCommit } from './commit-task.js';
 import { type FactsRow, recordSandbox, toWeakSandboxes } from '../jobs/job-rows.js';
@@ -15,7 +16,8 @@ export async function endJobs(
 ): Promise<ReadonlyMap<CommitTask | undefined, Pick<CommitReply, 'ended' | 'whole'>>> {
   const over = new Map<CommitTask, Pick<CommitReply, 'ended' | 'whole'>>();
   // Check each job once, even if the batch contains several of its commits. The check sees the changes of all these commits.
-  const last = new Map(accepted.filter(({ task }) => task.request.mayEndJob).map((one) => [one.job.no, one])).values();
+  const ending = accepted.filter(({ task }) => task.request.mayEndJob);
+  const last = removeDuplicates(ending, ({ job }) => job.no);
   const end = async ({ task, job, found }: AcceptedCommit): Promise<void> => {
     const tally = await countParts(query, job);
     if (!completesJob(found.part.kind, job, tally)) return;
@@ -25,7 +27,7 @@ export async function endJobs(
       ...(!found.staged && isWholeResult(found.part, job, task.request.rows) && { whole: true }),
     });
   };
-  await Promise.all(Array.from(last, end));
+  await Promise.all(last.map(end));
   return over;
 }
 

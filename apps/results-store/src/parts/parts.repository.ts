@@ -10,7 +10,7 @@ import {
   type loadParts,
   parsePartId,
 } from '@das/contracts';
-import type { PartId } from '@das/kernel';
+import { type PartId, removeDuplicates } from '@das/kernel';
 import {
   type StoredPart,
   listFits,
@@ -63,7 +63,9 @@ export class PartsRepository {
       await selectParts(entities, PartEntity, job, request).andWhere(isListed).getMany(),
     ]);
     const end = { finishedAt: job.finished_at };
-    const all = removeDuplicates([...open.map(fromOpenPartRow), ...ended.map(fromEndedPartRow)]).sort(comparePosition);
+    // A part that was committed between the two queries is in both results. The ended part then replaces the open one.
+    const found = [...open.map(fromOpenPartRow), ...ended.map(fromEndedPartRow)];
+    const all = removeDuplicates(found, ({ part }) => part).sort(comparePosition);
     const views = all.slice(0, request.limit).map((part) => toPartView(part, end));
     const parts = takeFittingJson(views, limits.pageBytesMax);
     return { parts, more: parts.length < all.length, generation: job.generation };
@@ -135,14 +137,6 @@ const selectParts = <Part extends PartKeyEntity>(
 
 /** Matches failed parts. The state is a literal, so that Postgres can use the partial index. */
 const failedParts = `part.state = ${encodeEndedState('failed')}`;
-
-/**
- * Removes duplicates. A part that was committed between the two queries is in both results. In this case, the ended part replaces the open
- * one.
- */
-const removeDuplicates = (parts: readonly StoredPart[]): StoredPart[] => [
-  ...new Map(parts.map((part) => [part.part, part])).values(),
-];
 
 const comparePosition = (a: StoredPart, b: StoredPart): number =>
   encodePartKind(a.kind) - encodePartKind(b.kind) || a.from - b.from || a.to - b.to || a.tries - b.tries;

@@ -18,6 +18,7 @@ export {
 export { formatAddress, redactUrls, toDescriptorPath, toLocalHost, trimTrailingSlashes } from './address.js';
 export { createValueError, parseInteger } from './arguments.js';
 export { createRng } from './random.js';
+export { removeDuplicates } from './duplicates.js';
 export { deleteOldest } from './oldest.js';
 export {
   formatBytes,

@@ -3,6 +3,7 @@
  * text. The place that writes the text adds an annotation, which is a code with details, and programs decide by that.
  */
 import { z } from 'zod';
+import { removeDuplicates } from '@das/kernel';
 
 /** Maximum number of annotations of one object. */
 const annotationsMax = 32;
@@ -72,7 +73,7 @@ export const listOutages = ({ annotations = [] }: Annotated): Outage[] =>
 /** Returns the annotations for a text that consists of several others. Many nodes can give the same reason. */
 export function joinAnnotations(texts: readonly Annotated[]): Annotation[] {
   const all = texts.flatMap(({ annotations = [] }) => annotations);
-  return [...new Map(all.map((one) => [JSON.stringify(one), one])).values()].slice(0, annotationsMax);
+  return removeDuplicates(all, JSON.stringify).slice(0, annotationsMax);
 }
 
 /** Returns the annotation for a text that names an option. `words` is the flag, with the `values` if it has any. */

@@ -1,5 +1,5 @@
 /* The node statistics of a job say what each machine has done, and why it has not done more (ADR 27). All clients show this one record. */
-import type { NodeId } from '@das/kernel';
+import { type NodeId, removeDuplicates } from '@das/kernel';
 import { z } from 'zod';
 import { listWantedHosts } from './hosts.js';
 import { count, nodeIdSchema } from './ids.js';
@@ -80,7 +80,7 @@ export function divideShares(
 ): Record<'own' | 'others', MachineShare[]> {
   const ownNodes = listSubmitterNodes(job);
   const hosts = listWantedHosts(job.options).map((name) => ({ name: name as NodeId, items: 0 }));
-  const all = [...new Map([...hosts, ...ofNodes].map((share) => [share.name, share])).values()];
+  const all = removeDuplicates([...hosts, ...ofNodes], ({ name }) => name);
   return {
     own: all.filter(({ name }) => ownNodes.includes(name)),
     others: all.filter(({ name }) => !ownNodes.includes(name)).sort(compareShares),

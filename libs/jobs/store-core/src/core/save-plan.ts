@@ -7,7 +7,7 @@ import {
   isJobEnded,
   benignEndReasons,
 } from '@das/contracts';
-import type { JobId, PartId } from '@das/kernel';
+import { type JobId, type PartId, removeDuplicates } from '@das/kernel';
 import { type JobFacts, type StoredPart, toStoredPart, getLastAttempt, isPartOpen, withAttempts } from './parts.js';
 
 type SaveRequest = RequestOf<typeof savePlan>;
@@ -82,7 +82,8 @@ function acceptParts(
   asked: readonly NewPart[],
   cut: number,
 ): { parts: StoredPart[]; cut: number; stale: boolean } {
-  const unknown = removeDuplicates(asked.filter(({ part }) => !parts.has(part)).map(toStoredPart));
+  const unstored = asked.filter(({ part }) => !parts.has(part)).map(toStoredPart);
+  const unknown = removeDuplicates(unstored, ({ part }) => part);
   const maps = unknown.filter(({ kind }) => kind === 'map').sort((a, b) => a.from - b.from);
   const steps = unknown.filter(({ kind }) => kind !== 'map');
   const timely = steps.filter((part) => canCreateStep(job, part));
@@ -92,10 +93,6 @@ function acceptParts(
   const whole = continues && at === cut && cut <= job.items && !misnamed;
   if (!whole) return { parts: misnamed ? [] : timely, cut: job.cut, stale: true };
   return { parts: [...timely, ...maps], cut, stale: timely.length < steps.length };
-}
-
-function removeDuplicates(parts: readonly StoredPart[]): StoredPart[] {
-  return [...new Map(parts.map((part) => [part.part, part])).values()];
 }
 
 function canCreateStep(job: JobFacts, part: StoredPart): boolean {

@@ -1,3 +1,5 @@
+import { removeDuplicates } from '@das/kernel';
+
 /** A published package, with the checksum that it must have. */
 export interface Archive {
   /** Public addresses of the same bytes, in the order in which they are tried. The first one ends with the name of the file. */
@@ -48,9 +50,11 @@ export function listAddresses({ urls }: Archive, env: Readonly<Record<string, st
 }
 
 /** Returns the archives of several programs. Programs share libraries, so each archive appears once. */
-export const listArchives = (pins: readonly Pin[]): Archive[] => [
-  ...new Map(pins.flatMap(({ archives }) => archives).map((archive) => [archive.sha256, archive])).values(),
-];
+export const listArchives = (pins: readonly Pin[]): Archive[] =>
+  removeDuplicates(
+    pins.flatMap(({ archives }) => archives),
+    ({ sha256 }) => sha256,
+  );
 
 /** Returns the total size of archives (bytes). */
 export const sumBytes = (archives: readonly Archive[]): number => archives.reduce((sum, { bytes }) => sum + bytes, 0);

@@ -1,6 +1,6 @@
 import { join, parse } from 'node:path';
 import { type FileEntry, type PathFacts, type TransferInput, transferInputsMax } from '@das/contracts/file-protocol';
-import { getName, getParent, tryOr } from '@das/kernel';
+import { getName, getParent, removeDuplicates, tryOr } from '@das/kernel';
 import { isOwnerOnly } from '@das/private-files';
 import { isOfHost } from '@das/transfer-folders';
 import { type Inspector, isScratchFile } from '../inspector.js';
@@ -174,7 +174,7 @@ export class InputSet {
       const useful = matches.filter(({ path }) => isLast || this.#describe(path).entry?.kind !== 'file');
       const targets = useful.flatMap(({ path, reach }) => this.#enter(path, reach));
       // Many links can lead to one folder, and each would multiply the work for the next name.
-      places = [...new Map(targets.map((place) => [JSON.stringify(place), place])).values()];
+      places = removeDuplicates(targets, JSON.stringify);
     }
     return places;
   }
