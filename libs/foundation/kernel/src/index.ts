@@ -30,6 +30,7 @@ export {
   toOneLine,
 } from './format.js';
 export { isNestedDeeper } from './json-depth.js';
+export { tryRepeatedly } from './tries.js';
 export { isSimilar } from './similar.js';
 export { listSecretSpellings, maskedNamesVariable, secretPieceChars } from './secret-spellings.js';
 export { containsToken, isHiddenEntry, isSecretName, isSecretSetting, secretBackupMark } from './private-settings.js';

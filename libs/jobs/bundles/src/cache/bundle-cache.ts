@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Fault } from '@das/contracts';
+import { tryRepeatedly } from '@das/kernel';
 import {
   type BundleFile,
   type BundleKind,
@@ -114,25 +115,23 @@ export class BundleCache {
   }
 
   #createFetcher(digest: string, fetch = this.options.fetch): MakeFolder<Facts> {
-    return async (empty) => {
-      for (let tries = 1; ; tries += 1) {
-        try {
-          const path = join(empty, String(tries));
-          const encoded = await fetch(digest);
-          if (encoded === undefined) throw createNotFoundFault(digest);
-          const files = await (this.options.kind === 'layer'
-            ? unpackLayer(path, encoded, digest)
-            : unpackInto(path, encoded, this.#describe(digest)));
-          return {
-            path,
-            bytes: countDiskBytes(files),
-            facts: { files, fingerprint: await fingerprintFolder(path, files) },
-          };
-        } catch (error) {
-          if (!isDamage(error)) throw error;
-          if (tries === triesMax) throw createCorruptFault(digest, error);
-        }
-      }
+    return (empty) => {
+      const unpack = async (tries: number) => {
+        const path = join(empty, String(tries));
+        const encoded = await fetch(digest);
+        if (encoded === undefined) throw createNotFoundFault(digest);
+        const files = await (this.options.kind === 'layer'
+          ? unpackLayer(path, encoded, digest)
+          : unpackInto(path, encoded, this.#describe(digest)));
+        return {
+          path,
+          bytes: countDiskBytes(files),
+          facts: { files, fingerprint: await fingerprintFolder(path, files) },
+        };
+      };
+      return tryRepeatedly(unpack, { triesMax, isRetryable: isDamage }).catch((error: unknown) => {
+        throw isDamage(error) ? createCorruptFault(digest, error) : error;
+      });
     };
   }
 }

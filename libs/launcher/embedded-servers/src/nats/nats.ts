@@ -3,7 +3,7 @@ import { chmod, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { limits } from '@das/contracts';
 import { endProcess } from '@das/cluster-home';
-import { formatAddress, getErrorMessage, toLocalHost, startLimitMs } from '@das/kernel';
+import { formatAddress, getErrorMessage, startLimitMs, toLocalHost, tryRepeatedly } from '@das/kernel';
 import {
   StartError,
   SystemClock,
@@ -58,15 +58,13 @@ export async function startNatsServer(options: NatsServerOptions): Promise<NatsS
   const binary = options.binary ?? findNatsServer(readEnvironment().PATH, options.further);
   const settings = { host: '127.0.0.1', token: createId() + createId(), ...options, binary };
   await mkdir(settings.dir, { recursive: true, mode: 0o700 });
-  for (let tries = 1; ; tries += 1) {
+  const start = async (): Promise<NatsProcess> => {
     const server = new NatsProcess({ ...settings, port: options.port ?? (await findStablePort(settings.host)) });
-    try {
-      await server.start();
-      return server;
-    } catch (error) {
-      if (options.port !== undefined || tries >= portTriesMax || !(error instanceof PortInUseError)) throw error;
-    }
-  }
+    await server.start();
+    return server;
+  };
+  const isRetryable = (error: unknown) => options.port === undefined && error instanceof PortInUseError;
+  return tryRepeatedly(start, { triesMax: portTriesMax, isRetryable });
 }
 
 type Settings = NatsServerOptions &

@@ -6,7 +6,7 @@ import type { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import { moveIntoPlace } from '@das/atomic-fs';
 import { endProcess, hasExited } from '@das/cluster-home';
-import { startLimitMs } from '@das/kernel';
+import { startLimitMs, tryRepeatedly } from '@das/kernel';
 import { SystemClock, createId, readEnvironment, replaceFile, sleep } from '@das/platform/basics';
 import { freePort } from '../processes/ports.js';
 import { appendLog } from '../processes/log-file.js';
@@ -156,15 +156,12 @@ class LocalPostgres implements PostgresServer {
       this.port = socketPort;
       return this.#startOnce();
     }
-    for (let tries = 1; ; tries++) {
+    const start = async (): Promise<void> => {
       this.port = this.port || fixed || (await freePort('127.0.0.1'));
-      try {
-        return await this.#startOnce();
-      } catch (thrown) {
-        if (!(thrown instanceof PortInUseError) || fixed !== 0 || tries >= freePortTries) throw thrown;
-        this.port = 0;
-      }
-    }
+      await this.#startOnce();
+    };
+    const isRetryable = (thrown: unknown) => thrown instanceof PortInUseError && fixed === 0;
+    await tryRepeatedly(start, { triesMax: freePortTries, isRetryable, beforeRetry: () => (this.port = 0) });
   }
 
   /** Requests a fast shutdown, which rolls back open transactions. */
@@ -176,14 +173,11 @@ class LocalPostgres implements PostgresServer {
   }
   async restart(): Promise<void> {
     await this.stop();
-    for (let tries = 1; ; tries++) {
-      try {
-        return await this.#startOnce();
-      } catch (thrown) {
-        if (!(thrown instanceof SharedMemoryInUseError) || tries >= endingTriesMax) throw thrown;
-        await sleep(this.#clock, endingWaitMs);
-      }
-    }
+    await tryRepeatedly(() => this.#startOnce(), {
+      triesMax: endingTriesMax,
+      isRetryable: (thrown) => thrown instanceof SharedMemoryInUseError,
+      beforeRetry: () => sleep(this.#clock, endingWaitMs),
+    });
   }
 
   get #passwordFile(): string {

@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { FallbackReason } from '@das/contracts';
 import { type TransferInput, transferInputsMax } from '@das/contracts/file-protocol';
-import { formatBytes, listAncestors } from '@das/kernel';
+import { formatBytes, listAncestors, tryRepeatedly } from '@das/kernel';
 import { readSpareBytes } from '@das/platform/basics';
 import { FallbackError, fallBack } from '@das/path-rules';
 import { type WantedExtent, listExtents } from '../../core/batches.js';
@@ -29,14 +29,12 @@ export class InputFetch {
 
   /** @throws FallbackError; the failure of the session; file system errors. */
   async fill(items: PartItems): Promise<void> {
-    for (let tries = 1; ; tries += 1) {
-      try {
-        const [named, project] = await Promise.all([this.#list(items), this.#listProject()]);
-        return await this.#place(addProject(named, project));
-      } catch (error) {
-        if (!(error instanceof FallbackError) || error.fallback.kind !== 'changed' || tries === triesMax) throw error;
-      }
-    }
+    const fillOnce = async (): Promise<void> => {
+      const [named, project] = await Promise.all([this.#list(items), this.#listProject()]);
+      await this.#place(addProject(named, project));
+    };
+    const isRetryable = (error: unknown) => error instanceof FallbackError && error.fallback.kind === 'changed';
+    await tryRepeatedly(fillOnce, { triesMax, isRetryable });
   }
 
   async #list({ from, texts, areFiles }: PartItems): Promise<Map<string, TransferInput>> {
