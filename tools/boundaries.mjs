@@ -343,7 +343,6 @@ export const inTests = {
     'path-rules',
     'transfer-folders',
     'file-service',
-    'workspace-executor',
   ],
   npm: [
     ...common,
@@ -559,6 +558,12 @@ export const folders = {
     definitions: ['core', 'commands'],
   },
   'tools/simulator': { election: [], cluster: ['election'], runs: ['cluster'], mutants: ['cluster', 'runs'] },
+};
+
+/** The project that each of these projects extends. Their tests may import its files, and count for the coverage of its core. */
+export const extendedProjects = {
+  'extensions/workspace/workspace-executor': 'apps/executor',
+  'extensions/workspace/workspace-scheduler': 'libs/jobs/scheduler',
 };
 
 /** The composition root of a node. No other file may load apps. */

@@ -1,5 +1,5 @@
 // Converts the tables of boundaries.mjs to rules of dependency-cruiser.
-import { folders, inTests, page, projects, findGroup, groups, libraries } from '../boundaries.mjs';
+import { extendedProjects, folders, inTests, page, projects, findGroup, groups, libraries } from '../boundaries.mjs';
 
 /** Matches the paths of tests, their fixtures and the contract suites. */
 export const testPath = String.raw`\.(?:spec|contract)\.ts$|/testing/`;
@@ -8,9 +8,11 @@ const forbid = (name, comment, from, to) => ({ name, comment, severity: 'error',
 const formatNames = (names) => names.join(', ') || 'nothing';
 
 /** Returns the rules that limit the files `from` of a project to this project and to the packages in `allowed`. */
-function limitImports(project, from, { das, npm, node, testing }) {
+function limitImports(project, from, { das, npm, node, testing, extended }) {
   const packages = [...das.map((name) => `@das/${name}`), ...npm];
-  const pathNot = [`^${project}/`, ...packages.map((name) => `^node_modules/${name.replace('/*', '')}/`)];
+  const pathNot = [project, extended, ...packages.map((name) => `node_modules/${name.replace('/*', '')}`)]
+    .filter(Boolean)
+    .map((folder) => `^${folder}/`);
   const comment = `This code may import: ${formatNames(packages)}. See tools/boundaries.mjs.`;
   return [
     forbid('packages', comment, from, { pathNot, dependencyTypesNot: ['core'] }),
@@ -62,7 +64,8 @@ const limitFolders = ([project, table]) =>
 
 function limitTests([project, { das, npm }]) {
   const from = { path: `^${project}/src/(?:.*\\.(?:spec|contract)\\.ts$|testing/|.*/testing/)` };
-  return limitImports(project, from, { ...inTests, das: [...das, ...inTests.das], npm: [...npm, ...inTests.npm] });
+  const packages = { das: [...das, ...inTests.das], npm: [...npm, ...inTests.npm] };
+  return limitImports(project, from, { ...inTests, ...packages, extended: extendedProjects[project] });
 }
 
 const fileCycles = forbid('cycle', 'Files must not import each other, also not for types.', {}, { circular: true });

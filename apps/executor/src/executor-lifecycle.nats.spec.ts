@@ -2,11 +2,11 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { assignParts, attemptFinished, executorHeartbeat, jobDefaults } from '@das/contracts';
+import { ExecutorExtension } from '@das/environments';
 import { parseNodeId } from '@das/kernel';
 import { TypedServiceBus } from '@das/messaging';
 import { ObjectCache } from '@das/objects';
 import type { RunningService } from '@das/platform';
-import { Flusher } from '@das/local-workspaces';
 import { natsServer, until } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
@@ -14,7 +14,6 @@ import { JobLogsService } from './output/job-logs.service.js';
 import { JobBundles } from './code/job-bundles.js';
 import { PackageLayers } from './code/package-layers.js';
 import { StartMarkers } from './commands/start-markers.js';
-import { MountEnvironments, RemoteJobs, ExtentCache, WorkspaceModule } from '@das/workspace-executor';
 import { Outbox } from './output/outbox.js';
 import { FakeStore } from './testing/fake-store.js';
 import { createAssignment, node, quietLog } from './testing/fixtures.js';
@@ -26,6 +25,10 @@ const steps: string[] = [];
 const errors: string[] = [];
 let running: RunningService | undefined;
 let home: string;
+
+const extension = { disconnect: () => Promise.resolve(), close: () => Promise.resolve() };
+const providers = [{ provide: ExecutorExtension, useValue: extension }];
+const extensionModule = { module: class ExtensionModule {}, global: true, providers, exports: providers };
 
 type Method = (...args: never[]) => unknown;
 
@@ -67,7 +70,7 @@ const listSteps = (pattern: RegExp): string[] => steps.filter((step) => pattern.
 
 async function start(settings: Record<string, string> = {}): Promise<void> {
   const log = { ...quietLog, error: (_: unknown, message: string) => void errors.push(message) };
-  running = await startExecutor(nats(), { DAS_HOME: home, DAS_SANDBOX: 'none', ...settings }, log, [WorkspaceModule]);
+  running = await startExecutor(nats(), { DAS_HOME: home, DAS_SANDBOX: 'none', ...settings }, log, [extensionModule]);
 }
 
 beforeEach(() => {
@@ -80,16 +83,13 @@ beforeEach(() => {
   record('open code', PackageLayers.prototype, 'open');
   record('open markers', StartMarkers.prototype, 'open');
   record('open outbox', Outbox.prototype, 'open');
-  record('open remote cache', ExtentCache, 'open');
   record('start outbox', Outbox.prototype, 'start');
   record('close outbox', Outbox.prototype, 'close');
-  record('close remote jobs', RemoteJobs.prototype, 'close');
-  record('close mounts', MountEnvironments.prototype, 'close');
+  record('disconnect extension', extension, 'disconnect');
   record('flush logs', JobLogsService.prototype, 'flush');
   record('close workers', WorkersService.prototype, 'close');
-  record('close mount template', MountEnvironments.prototype, 'stopTemplate');
   record('close bundles', JobBundles.prototype, 'close');
-  record('close flusher', Flusher.prototype, 'close');
+  record('close extension', extension, 'close');
   record('close bus', TypedServiceBus.prototype, 'close');
   recordMessages();
 });
@@ -100,15 +100,13 @@ afterEach(async () => {
 });
 
 describe('the start of the executor', () => {
-  it('opens everything before the first heartbeat and assignment, except what only remote parts need', async () => {
-    const probe = jest.spyOn(MountEnvironments.prototype, 'findObstacle');
+  it('opens everything before the first heartbeat and assignment', async () => {
     await start();
     expect(steps).toEqual([
       ...inTurn('open workers', 'open input files', 'open code', 'open markers', 'open outbox', 'start outbox'),
       'heartbeat',
       'accept assignments',
     ]);
-    expect(probe).not.toHaveBeenCalled();
   });
 
   it.each([
@@ -133,12 +131,6 @@ describe('the start of the executor', () => {
     );
     expect(errors).toEqual([]);
   });
-
-  it('leaves no workers if the login of an SSH host cannot be read', async () => {
-    await expect(start({ DAS_LOGIN_FILE: join(home, 'login') })).rejects.toThrow(/ENOENT.*login/);
-    expect(listSteps(/^close workers: done/)).toHaveLength(1);
-    expect(errors).toEqual([]);
-  });
 });
 
 describe('the shutdown of the executor', () => {
@@ -154,28 +146,27 @@ describe('the shutdown of the executor', () => {
     await until(() => store.calls.seen.length > 0);
     steps.length = 0;
     await running?.close();
-    expect(listSteps(/^(?!heartbeat$|close (remote jobs|mounts): done)/)).toEqual([
+    expect(listSteps(/^(?!heartbeat$|disconnect extension: done)/)).toEqual([
       'heartbeat (draining)',
       'report abandoned',
       ...inTurn('close outbox'),
-      'close remote jobs',
-      'close mounts',
+      'disconnect extension',
       ...inTurn('flush logs'),
-      ...inTurn('close workers', 'close bundles', 'close mount template', 'close flusher', 'close bus'),
+      ...inTurn('close workers', 'close bundles', 'close extension', 'close bus'),
     ]);
     await peer.close();
   });
 
-  it('stops the workers while the mounts close, and waits for both', async () => {
+  it('stops the workers while the extension disconnects, and waits for both', async () => {
     await start();
-    jest.mocked(MountEnvironments.prototype.close).mockImplementation(async () => {
+    jest.mocked(extension.disconnect).mockImplementation(async () => {
       await until(() => steps.includes('close workers: done'));
-      steps.push('close mounts: done');
+      steps.push('disconnect extension: done');
     });
     await running?.close();
-    expect(listSteps(/^close (workers|mounts|bundles): done/)).toEqual([
+    expect(listSteps(/^(close workers|disconnect extension|close bundles): done/)).toEqual([
       'close workers: done',
-      'close mounts: done',
+      'disconnect extension: done',
       'close bundles: done',
     ]);
   });

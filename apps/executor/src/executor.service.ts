@@ -1,4 +1,4 @@
-import { WorkspaceJobs } from '@das/environments';
+import { ExecutorExtension } from '@das/environments';
 import { Injectable, type OnModuleDestroy, Optional } from '@nestjs/common';
 import { BundleCaches } from './code/bundle-caches.js';
 import { NodeService } from './node/node.service.js';
@@ -20,7 +20,7 @@ export class ExecutorService implements OnModuleDestroy {
     private readonly logs: JobLogsService,
     private readonly workers: WorkersService,
     private readonly bundles: BundleCaches,
-    @Optional() private readonly workspaces?: WorkspaceJobs,
+    @Optional() private readonly extension?: ExecutorExtension,
   ) {}
 
   /**
@@ -31,10 +31,10 @@ export class ExecutorService implements OnModuleDestroy {
     await this.node.stop();
     await this.outbox.close();
     this.stopSignal.abort();
-    const disconnecting = this.workspaces?.disconnect();
+    const disconnecting = this.extension?.disconnect();
     await this.logs.flush();
     await Promise.all([this.workers.close(), disconnecting]);
     await this.bundles.ofJobs.close();
-    await this.workspaces?.close();
+    await this.extension?.close();
   }
 }

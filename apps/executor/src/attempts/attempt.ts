@@ -1,4 +1,4 @@
-import { type Assignment, type JobSpec, getMode, listRangeItems } from '@das/contracts';
+import { type Assignment, type JobSpec, isSandboxed, listRangeItems } from '@das/contracts';
 import { type AttemptView, type Environment, type Slot } from '@das/environments';
 import { type Commit, checkRetry, toInDoubtOutcome } from '@das/executor-core';
 import { withSpan } from '@das/platform';
@@ -126,8 +126,7 @@ export class Attempt {
     const inDoubt = [...listRangeItems(doubts, assignment.to, assignment.from)];
     if (inDoubt.length > 0) return toFailedCommit(context, toInDoubtOutcome(assignment, inDoubt));
     // Only a sandbox gives a try beyond the retries, and only to one item. A remote node knows nothing about the earlier run.
-    const canHaveEffects =
-      getMode(spec) !== 'sandbox' || assignment.to - assignment.from > 1 || context.mayHaveEffects();
+    const canHaveEffects = !isSandboxed(spec) || assignment.to - assignment.from > 1 || context.mayHaveEffects();
     const refused = checkRetry(assignment, { retries: spec.options.retries, mayHaveEffects: canHaveEffects });
     if (refused !== undefined) return toFailedCommit(context, refused);
     const aborted = services.aborts.list(assignment);

@@ -1,5 +1,5 @@
 import type { BodyOf, jobEnded } from '@das/contracts';
-import { WorkspaceJobs } from '@das/environments';
+import { ExecutorExtension } from '@das/environments';
 import type { JobId } from '@das/kernel';
 import { Injectable, Optional } from '@nestjs/common';
 import { BundleCaches } from '../code/bundle-caches.js';
@@ -11,24 +11,24 @@ export class JobRetentionService {
   constructor(
     private readonly workers: WorkersService,
     private readonly bundles: BundleCaches,
-    @Optional() private readonly workspaces?: WorkspaceJobs,
+    @Optional() private readonly extension?: ExecutorExtension,
   ) {}
 
   /** Returns whether a part of the job can start here without the leader. */
   isWarmFor(job: JobId): boolean {
-    return this.workers.pools.hasIdle(job) && this.workspaces?.needsLeader(job) !== true;
+    return this.workers.pools.hasIdle(job) && this.extension?.needsLeader(job) !== true;
   }
 
   /** Must be called regularly for a job that has no attempt here. Returns whether the node has now forgotten the job. */
   releaseIfUnused(job: JobId): boolean {
-    if (this.workers.pools.hasIdle(job) || this.workspaces?.keepIdle(job) === true) return false;
+    if (this.workers.pools.hasIdle(job) || this.extension?.keepIdle(job) === true) return false;
     void this.bundles.ofJobs.forget(job);
     return true;
   }
 
   releaseEnded({ job, belowGeneration, state }: BodyOf<typeof jobEnded>): void {
     this.workers.pools.endJob(job, belowGeneration, state === 'cancelled');
-    this.workspaces?.endJob(job);
+    this.extension?.endJob(job);
     void this.bundles.ofJobs.forget(job);
   }
 }

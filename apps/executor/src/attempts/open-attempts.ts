@@ -181,7 +181,7 @@ export class OpenAttempts {
     });
   }
 
-  /** Like {@link limitWait}, this concerns only the remote attempts of workspace jobs. */
+  /** Like {@link limitWait}, this concerns only remote attempts. */
   takeBack(entry: AttemptEntry): void {
     this.#takeBack(entry).catch(this.#logStopError);
   }

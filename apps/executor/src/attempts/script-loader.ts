@@ -69,8 +69,8 @@ export class ScriptLoader {
     await worker.limit(bounds, setup.processLimits, setup.scheduling);
     const files = spec.input.kind === 'blocks' && spec.input.files === true ? this.inputFiles : undefined;
     const script = await bindScript(worker, spec, code, files);
-    const workspace = (await setup.hooks?.locateWorkspace?.(worker)) ?? setup.script.workspace;
-    return worker.runtime.load({ ...script, ...setup.script, workspace, node: this.node, limits: bounds });
+    const ownEnvironment = (await setup.hooks?.locateEnvironment?.(worker)) ?? setup.script.ownEnvironment;
+    return worker.runtime.load({ ...script, ...setup.script, ownEnvironment, node: this.node, limits: bounds });
   }
 }
 

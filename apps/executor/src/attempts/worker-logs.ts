@@ -52,7 +52,7 @@ export class WorkerLogs {
     const { node, clock, logs } = this;
     const { spec, assignment } = task;
     const { mask, hooks } = run.setup;
-    // An exclusive job belongs to one program, which copies the log to its own streams. Older nodes would reject a new field for that.
+    // An exclusive job belongs to one program, which copies the log to its own streams.
     const isExclusive = spec.input.kind === 'blocks' && spec.input.open?.exclusive === true;
     const context = { node, clock, logs, assignment, bounds: run.bounds, hasPartialLines: isExclusive };
     const lines = new LogLines(context, mask);

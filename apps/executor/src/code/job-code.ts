@@ -16,12 +16,12 @@ import {
   detectLanguage,
   defaultLanguage,
   hasTrait,
+  isSandboxed,
   listExtensions,
 } from '@das/contracts';
-import type { NodeId } from '@das/kernel';
+import { ExecutorExtension } from '@das/environments';
 import type { ObjectClient } from '@das/objects';
-import { NODE_ID } from '@das/platform';
-import { Inject, Injectable } from '@nestjs/common';
+import { Inject, Injectable, Optional } from '@nestjs/common';
 import { INPUT_OBJECTS } from '../files/input-files.js';
 import { BundleCaches } from './bundle-caches.js';
 import type { CodeFolders } from './bundle-layers.js';
@@ -63,17 +63,18 @@ export interface EntryQuery {
 @Injectable()
 export class JobCode {
   constructor(
-    @Inject(NODE_ID) private readonly node: NodeId,
     @Inject(INPUT_OBJECTS) private readonly objects: ObjectClient,
     private readonly texts: CodeCache,
     private readonly bundles: BundleCaches,
     private readonly layers: PackageLayers,
+    @Optional() private readonly extension?: ExecutorExtension,
   ) {}
 
   /** Fetches the code to this node. @throws the errors of {@link take}. */
-  async ensure({ job, code, bundle, workspace }: JobSpec): Promise<void> {
+  async ensure(spec: JobSpec): Promise<void> {
+    const { job, code, bundle } = spec;
     if (bundle === undefined) await this.texts.get(code);
-    else if (this.#isRemote(workspace)) await this.#reportIfDamaged(code, this.bundles.ofJobs.hold(job, code));
+    else if (this.#isKeptOnlyForJob(spec)) await this.#reportIfDamaged(code, this.bundles.ofJobs.hold(job, code));
     else {
       const layer = await this.#reportIfDamaged(code, this.#chooseCache(bundle).ensure(code));
       if (layer) await this.#reportIfDamaged(layer.digest, this.bundles.layers.ensure(layer));
@@ -86,9 +87,9 @@ export class JobCode {
    * service stops.
    */
   async take(spec: JobSpec, canAddLayer: boolean): Promise<LoadedCode> {
-    const { code, bundle, filename, language, commandText = '', options, workspace } = spec;
+    const { code, bundle, filename, language, commandText = '', options } = spec;
     if (bundle === undefined) return { text: await this.texts.get(code), release: () => undefined };
-    const cache = this.#isRemote(workspace) ? this.bundles.ofJobs : this.#chooseCache(bundle);
+    const cache = this.#isKeptOnlyForJob(spec) ? this.bundles.ofJobs : this.#chooseCache(bundle);
     const lease = await this.#reportIfDamaged(code, cache.lease(code));
     const folders = await withRelease(lease, () => this.#addLayer(lease, canAddLayer));
     // A bundle of a command has no entry. It contains only the files that the command uses.
@@ -128,8 +129,8 @@ export class JobCode {
     return this.#reportIfDamaged(layer.digest, this.bundles.layers.lease(lease, layer, canAddLayer));
   }
 
-  #isRemote(workspace: JobSpec['workspace']): boolean {
-    return workspace !== undefined && workspace.ownNodes?.includes(this.node) !== true;
+  #isKeptOnlyForJob(spec: JobSpec): boolean {
+    return !isSandboxed(spec) && this.extension?.mayKeepCode(spec) !== true;
   }
 
   #chooseCache({ objects }: NonNullable<JobSpec['bundle']>): BundleCache {

@@ -1,11 +1,11 @@
-import type { AttemptView, Environment, WorkspaceJobs } from '@das/environments';
+import type { AttemptView, Environment, ExecutorExtension } from '@das/environments';
 import { emptySetup, slot } from '../testing/attempt-fakes.js';
 import { EnvironmentsService } from './environments.service.js';
 import type { Sandboxes } from './sandboxes.js';
 
 const sandboxes = { open: async () => emptySetup } as unknown as Sandboxes;
 const ofExtension: Environment = { open: jest.fn(), mayHaveEffects: () => true };
-const extension = { createEnvironment: () => ofExtension } as unknown as WorkspaceJobs;
+const extension = { createEnvironment: () => ofExtension } as unknown as ExecutorExtension;
 const sandboxed = { spec: {} } as AttemptView;
 const inWorkspace = { spec: { workspace: { id: 'w' } } } as AttemptView;
 
@@ -21,6 +21,6 @@ it('refuses a workspace job and its script without the extension', async () => {
   const service = new EnvironmentsService(sandboxes);
   const refusal = { failure: 'WORKSPACE_UNAVAILABLE', message: expect.stringContaining('only sandboxed jobs') };
   await expect(service.create(inWorkspace).open(slot)).rejects.toMatchObject(refusal);
-  await expect(service.findParser('w')).rejects.toMatchObject(refusal);
-  expect(await service.isOwn('w')).toBe(false);
+  await expect(service.findParser({ environment: 'w' }, 'python')).rejects.toMatchObject(refusal);
+  expect(await service.findParser({ submittedFrom: 'w' }, 'command')).toBeUndefined();
 });

@@ -130,7 +130,7 @@ export class FilePages {
       if (line === undefined) return;
       const file = parseItem(line);
       const { name, object, path } = file;
-      // A file of a workspace job is not fetched.
+      // A job with its own environment reads the real file, which is not fetched.
       const bytes = path === undefined ? (file.bytes ?? 0) : 0;
       this.#isCut = this.#bytes > 0 && this.#bytes + bytes > limits.inputFileBytesPerPartMax;
       if (this.#isCut) return;

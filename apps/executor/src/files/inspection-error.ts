@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { Fault, type ReplyOf, type inspectScript } from '@das/contracts';
-import { NodeIncompatibleError, WorkerExitedError } from '@das/workers';
+import { NodeIncompatibleError, WorkerExitedError, missingEnvironmentCode } from '@das/workers';
 import { NotStartedError } from '@das/sandbox';
 import { getErrorMessage } from '@das/kernel';
 import { locateFile } from '@das/kernel/installation';
@@ -44,7 +44,7 @@ export function throwObjectFault(error: unknown): never {
 function toIncompatibleFault({ failure, message, hint }: NodeIncompatibleError): Fault {
   if (failure === 'VENV_UNAVAILABLE') return new Fault(failure, message, { field: 'venv', hint });
   if (failure === 'PYTHON_UNAVAILABLE') return new Fault(failure, message, { field: 'python', hint });
-  const isLasting = failure === 'WORKSPACE_UNAVAILABLE' || failure === 'NODE_NONE_FITS';
+  const isLasting = failure === missingEnvironmentCode || failure === 'NODE_NONE_FITS';
   return new Fault(isLasting ? failure : 'SERVICE_UNAVAILABLE', message, { hint });
 }
 

@@ -1,5 +1,6 @@
 import { WorkerExitedError } from '@das/workers';
 import { StopSignal } from '../store/stop-signal.js';
+import { EnvironmentsService } from '../environments/environments.service.js';
 import { InspectionService } from './inspection.service.js';
 
 it.each([new WorkerExitedError({ code: null, signal: 'SIGKILL' }), new Error('the sandbox is closed')])(
@@ -10,7 +11,8 @@ it.each([new WorkerExitedError({ code: null, signal: 'SIGKILL' }), new Error('th
       stop.abort();
       return Promise.reject(error);
     };
-    const service = new InspectionService({} as never, { node: 'n1', pools: { inspect } } as never, {} as never, stop);
+    const workers = { node: 'n1', pools: { inspect } } as never;
+    const service = new InspectionService({} as never, workers, new EnvironmentsService({} as never), stop);
     await expect(service.inspect({ filename: 'job.js', codeText: '' })).rejects.toMatchObject({ status: 503 });
   },
 );

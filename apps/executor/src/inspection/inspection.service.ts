@@ -7,7 +7,8 @@ import {
   defaultLanguage,
   hasTrait,
 } from '@das/contracts';
-import type { Inspection, ScriptText } from '@das/workers';
+import type { OwnParser } from '@das/environments';
+import type { ScriptText } from '@das/workers';
 import { Injectable } from '@nestjs/common';
 import { JobCode } from '../code/job-code.js';
 import { EnvironmentsService } from '../environments/environments.service.js';
@@ -15,7 +16,7 @@ import { StopSignal } from '../store/stop-signal.js';
 import { WorkersService } from '../workers/workers.service.js';
 import { createInspectionFault, throwObjectFault } from '../files/inspection-error.js';
 
-type ParserField = 'folder' | 'venv' | 'python' | 'workspace' | 'submittedFrom';
+type ParserField = 'folder' | 'venv' | 'python' | 'environment' | 'submittedFrom';
 
 @Injectable()
 export class InspectionService {
@@ -71,27 +72,17 @@ export class InspectionService {
    */
   async #parse(
     script: ScriptText,
-    { folder, venv, python, workspace, submittedFrom }: Readonly<Partial<Record<ParserField, string | undefined>>>,
+    { folder, venv, python, ...request }: Readonly<Partial<Record<ParserField, string | undefined>>>,
   ): Promise<ReplyOf<typeof inspectScript>> {
-    if (workspace !== undefined)
-      return this.#parseInWorkspace(script, workspace, folder).catch((error: unknown) =>
-        createInspectionFault(error, undefined),
-      );
-    const [usedVenv, version] = hasTrait(script.language, 'usesPythonPackages') ? [venv, python] : [];
     const { pools } = this.workers;
-    // A sandbox protects nothing from a submitter whose job runs locally, so this node need not start one.
-    const isOwn =
-      hasTrait(script.language, 'parsesInCommandWorker') &&
-      submittedFrom !== undefined &&
-      (await this.environments.isOwn(submittedFrom));
-    const inspected = isOwn
-      ? pools.workspacePool.inspect(script, folder)
-      : pools.inspect(script, folder, usedVenv, version);
-    return inspected.catch((error: unknown) => createInspectionFault(error, usedVenv));
-  }
-
-  async #parseInWorkspace(script: ScriptText, workspace: string, bundle: string | undefined): Promise<Inspection> {
-    const { interpreter, codeFolder = bundle } = await this.environments.findParser(workspace);
-    return this.workers.pools.workspacePool.inspectWith(interpreter, { ...script, codeFolder });
+    const [usedVenv, version] = hasTrait(script.language, 'usesPythonPackages') ? [venv, python] : [];
+    let own: OwnParser | undefined;
+    try {
+      own = await this.environments.findParser(request, script.language);
+      if (own === undefined) return await pools.inspect(script, folder, usedVenv, version);
+      return await pools.unsandboxed.inspectWith(own.interpreter, script, own.codeFolder ?? folder);
+    } catch (error) {
+      return createInspectionFault(error, own === undefined ? usedVenv : undefined);
+    }
   }
 }

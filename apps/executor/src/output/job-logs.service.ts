@@ -3,6 +3,7 @@ import { type Cancel, type Clock, type JobId, withTimeout, getErrorMessage } fro
 import type { EventLog } from '@das/messaging';
 import { CLOCK, EVENT_LOG, LOGGER, type Logger } from '@das/platform';
 import { Inject, Injectable } from '@nestjs/common';
+import { LRUCache } from 'lru-cache';
 
 type LogEvent = Extract<JobEvent, { event: 'log' }>;
 type LogKey = Omit<LogEvent, 'event' | 'at' | 'lines' | 'unfinished'>;
@@ -27,7 +28,7 @@ export class JobLogsService {
   readonly #open = new Map<string, { key: LogKey; lines: string[]; unfinished: number[]; chars: number }>();
   /** The batches that are neither stored nor lost yet. */
   readonly #appending = new Set<Promise<void>>();
-  readonly #noted = new Set<string>();
+  readonly #noted = new LRUCache<string, true>({ max: notesMax });
   #timer: Cancel | undefined;
   #lost = 0;
 
@@ -68,8 +69,7 @@ export class JobLogsService {
   note(job: JobId, topic: string, note: string | Note, standingTopic?: string): Promise<void> | undefined {
     const id = `${job}-${topic}`;
     if (this.#noted.has(id)) return undefined;
-    if (this.#noted.size >= notesMax) this.#noted.clear();
-    this.#noted.add(id);
+    this.#noted.set(id, true);
     // With this ID, the event log also drops the same note of other nodes.
     const texts = typeof note === 'string' ? { message: note } : note;
     const event = { event: 'note', job, at: this.clock.now(), ...texts } as const;

@@ -1,5 +1,5 @@
 import { type AbandonedAttempt, type ErrorCode, type Failure, Fault, describePart, limits } from '@das/contracts';
-import { NodeIncompatibleError } from '@das/workers';
+import { NodeIncompatibleError, missingEnvironmentCode } from '@das/workers';
 
 /**
  * Error codes for problems that a retry cannot solve on any node. The part then fails. JOB_NOT_FOUND and JOB_ENDED are not in this set,
@@ -14,14 +14,14 @@ const permanentCodes: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'CODE_CORRUPT',
   'CODE_INVALID',
   'REQUIREMENTS_UNAVAILABLE',
-  'WORKSPACE_UNAVAILABLE',
+  missingEnvironmentCode,
 ]);
 const endedCodes: ReadonlySet<ErrorCode> = new Set(['JOB_NOT_FOUND', 'JOB_ENDED']);
 
 export const isPermanent = (error: unknown): error is Fault => error instanceof Fault && permanentCodes.has(error.code);
 export const isJobEndedFault = (error: unknown): boolean => error instanceof Fault && endedCodes.has(error.code);
 
-/** Every workspace job begins with the first of these refusals on a remote node. A question to the submitter is no fault either. */
+/** Remote execution always begins with the first of these refusals. A question to the submitter is no fault either. */
 export const isExpectedRefusal = (error: unknown): boolean =>
   error instanceof NodeIncompatibleError && ['REMOTE_NEEDED', 'ACCESS_PENDING'].includes(error.failure);
 

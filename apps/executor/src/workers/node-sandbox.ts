@@ -70,7 +70,7 @@ export async function findAnyPython(
 export const isSandboxOptional = ({ DAS_SLOTS, DAS_SANDBOX }: ExecutorConfig): boolean =>
   DAS_SLOTS === 0 && DAS_SANDBOX === 'auto';
 
-/** A node with slots and without a sandbox still runs workspace jobs. A mode that the operator has chosen must work. */
+/** A node with slots and without a sandbox still runs the jobs of its extension. A mode that the operator has chosen must work. */
 export const mayLackSandbox = ({ DAS_SLOTS, DAS_SANDBOX }: ExecutorConfig): boolean =>
   DAS_SLOTS > 0 && DAS_SANDBOX === 'auto';
 

@@ -28,6 +28,6 @@ it('the folder for bundles exists before the first worker starts, because Landlo
 it('a lazy node keeps no worker and no fork server before the first job, and forks the workers of a local command', async () => {
   const { pools } = await openWorkers();
   expect(await readdir(getScratchFolder(config, node))).toEqual([]);
-  const worker = await pools.acquire({ job: 'a', generation: 1, language: 'command', isWorkspaceJob: true });
+  const worker = await pools.acquire({ job: 'a', generation: 1, language: 'command', isUnsandboxed: true });
   expect(worker.process.preloaded).toBe(true);
 });

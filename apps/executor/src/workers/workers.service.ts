@@ -19,8 +19,8 @@ import {
   type StartOptions,
   WorkerPool,
   WorkerPools,
-  WorkspacePool,
-  WorkspaceRuntimes,
+  UnsandboxedPool,
+  UnsandboxedRuntimes,
   findNode,
   getWorkerModules,
   precompileWorkerModules,
@@ -164,11 +164,11 @@ export class WorkersService implements OnModuleInit {
       ...start,
       launcher: process.platform === 'linux' ? this.#forkServer : new DirectLauncher(),
     };
-    const workspacePool = new WorkspacePool(withoutSandbox, new WorkspaceRuntimes(python));
+    const unsandboxed = new UnsandboxedPool(withoutSandbox, new UnsandboxedRuntimes(python));
     const findVenv = createVenvFinder(sandbox, this.folders, settings);
     const totalBytes = this.limits.total.memoryBytes;
     const memory = { clock, reaper: start.reaper, totalBytes, readAvailableBytes: freemem };
-    const pools = new WorkerPools(families, findVenv, workspacePool, memory, start.gpus.all.length, refusal);
+    const pools = new WorkerPools(families, findVenv, unsandboxed, memory, start.gpus.all.length, refusal);
     if (settings.DAS_SANDBOX_START === 'eager' && this.slots > 0 && !refusal) pool.warmSandboxes();
     return pools;
   }

@@ -1,4 +1,11 @@
-import { type AttemptView, type Environment, type WorkspaceJobs, type WorkspaceParser } from '@das/environments';
+import { type JobSpec, type Language, hasTrait } from '@das/contracts';
+import {
+  type AttemptView,
+  type Environment,
+  type ExecutorExtension,
+  type OwnParser,
+  type ParserRequest,
+} from '@das/environments';
 import { type Clock, type JobId, withTimeout } from '@das/kernel';
 import { Flusher } from '@das/local-workspaces';
 import { CLOCK, NEW_ID } from '@das/platform';
@@ -15,9 +22,9 @@ import { RemoteJobs } from './remote/remote-jobs.js';
 /** Time for which a stop waits for the last flush (ms). A slower flush continues without this process. */
 const lastFlushMs = 3_000;
 
-/** The entry of the extension. {@link WorkspaceJobs} says when the executor calls each method. */
+/** The entry of the extension. {@link ExecutorExtension} says when the executor calls each method. */
 @Injectable()
-export class WorkspaceJobsService implements WorkspaceJobs {
+export class WorkspaceJobsService implements ExecutorExtension {
   /** The jobs for which the leader has permitted remote execution on this node. */
   readonly #permitted = new Set<JobId>();
 
@@ -42,12 +49,16 @@ export class WorkspaceJobsService implements WorkspaceJobs {
     return new WorkspaceEnvironment({ ...records, clock, environments, remoteJobs }, attempt);
   }
 
-  findParser(workspace: string): Promise<WorkspaceParser> {
-    return this.workspaces.findParser(workspace);
+  async findParser({ environment, submittedFrom }: ParserRequest, language: Language): Promise<OwnParser | undefined> {
+    if (environment !== undefined) return this.workspaces.findParser(environment);
+    if (submittedFrom === undefined || !hasTrait(language, 'parsesInCommandWorker')) return undefined;
+    // A sandbox protects nothing from a submitter whose job runs locally, so this node need not start one.
+    return (await this.workspaces.isOwn(submittedFrom)) ? {} : undefined;
   }
 
-  isOwn(workspace: string): Promise<boolean> {
-    return this.workspaces.isOwn(workspace);
+  /** A bundle has files from the project of the submitter, which must not stay on other machines. */
+  mayKeepCode({ workspace }: JobSpec): boolean {
+    return workspace?.ownNodes?.includes(this.machine.node) === true;
   }
 
   needsLeader(job: JobId): boolean {

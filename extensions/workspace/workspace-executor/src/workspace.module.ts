@@ -1,4 +1,4 @@
-import { ExecutorHost, WorkspaceJobs } from '@das/environments';
+import { ExecutorHost, ExecutorExtension } from '@das/environments';
 import type { Clock } from '@das/kernel';
 import { Flusher, ManifestFolder } from '@das/local-workspaces';
 import { type Env, type Logger, CLOCK, ENVIRONMENT, LOGGER } from '@das/platform';
@@ -42,8 +42,8 @@ const createFlusher = (log: Logger) =>
     { provide: Flusher, useFactory: createFlusher, inject: [LOGGER] },
     { provide: ManifestFolder, useFactory: createManifestFolder, inject: [ENVIRONMENT] },
     { provide: ManifestChecker, useFactory: createChecker, inject: [ManifestFolder, ExecutorHost, CLOCK] },
-    { provide: WorkspaceJobs, useClass: WorkspaceJobsService },
+    { provide: ExecutorExtension, useClass: WorkspaceJobsService },
   ],
-  exports: [WorkspaceJobs],
+  exports: [ExecutorExtension],
 })
 export class WorkspaceModule {}

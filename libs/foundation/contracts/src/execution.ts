@@ -105,10 +105,8 @@ export const inspectScript = defineNodeOperation(
       .describe('stored copy of the bundle, which a worker cannot find without a job'),
     venv: venvSchema.optional(),
     python: pythonSchema.optional(),
-    workspace: digestSchema.optional().describe('the interpreter of this workspace parses the script'),
-    submittedFrom: digestSchema
-      .optional()
-      .describe('workspace of the job; a node with its workspace manifest needs no sandbox'),
+    environment: digestSchema.optional().describe('the own interpreter of this environment parses the script'),
+    submittedFrom: digestSchema.optional().describe('environment of the job; a node that has it needs no sandbox'),
     entry: bundlePathSchema.optional().describe('entry of the bundle (default: detected)'),
   }),
   z.object({

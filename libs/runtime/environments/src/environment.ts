@@ -4,7 +4,7 @@ import type { Page } from '@das/workers';
 import type { WorkerSetup } from './worker-setup.js';
 
 /**
- * The place in which one attempt runs. A sandbox implements only the first two members. The others exist for workspace jobs, whose items
+ * The place in which one attempt runs. A sandbox implements only the first two members. The others exist for the extension, whose items
  * change real files, and can run on a machine that lacks these files.
  */
 export interface Environment {

@@ -11,4 +11,4 @@ export {
 export { isLocaleInstalled } from './locales.js';
 export { type MaskedStream, SecretMask, nameMaskedVariables, noMask } from './secret-mask.js';
 export type { WorkerHooks, WorkerSetup } from './worker-setup.js';
-export { type WorkspaceParser, ExecutorHost, WorkspaceJobs } from './workspace-jobs.js';
+export { type OwnParser, type ParserRequest, ExecutorExtension, ExecutorHost } from './executor-extension.js';

@@ -9,7 +9,7 @@ export interface WorkerSetup {
   /** Selects the pool, and with it the launcher. */
   readonly binding: Omit<LanguageBinding, 'job' | 'generation' | 'language'>;
   /** The worker applies these fields when it loads the code. */
-  readonly script: Pick<ScriptJob, 'env' | 'umask' | 'workspace'>;
+  readonly script: Pick<ScriptJob, 'env' | 'umask' | 'ownEnvironment'>;
   /** Hides the values of `--env` in logs and failures. */
   readonly mask: SecretMask;
   /** Limits that replace those which the worker has inherited. */
@@ -32,8 +32,8 @@ export interface HeldFiles {
 export interface WorkerHooks {
   /** Called when the attempt has its worker, before the import of the script. */
   begin?(worker: PooledWorker): Promise<void>;
-  /** Replaces `script.workspace`, if that depends on the private folder of a new worker. */
-  locateWorkspace?(worker: PooledWorker): ScriptJob['workspace'] | Promise<ScriptJob['workspace']>;
+  /** Replaces `script.ownEnvironment`, if that depends on the private folder of a new worker. */
+  locateEnvironment?(worker: PooledWorker): ScriptJob['ownEnvironment'] | Promise<ScriptJob['ownEnvironment']>;
   /** Sees the items on their way to the worker. */
   watchItems?(pages: Pages): Pages;
   /** Called just before the worker gets the items. Returns the journal in which it records them, if there is one. */

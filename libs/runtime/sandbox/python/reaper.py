@@ -119,7 +119,7 @@ class Reaper:
             self._cgroups.limit(request['limit'], request['limits'])
             self._watch_memory(request['limit'], request['limits'])
             if 'perProcess' in request:
-                self._prepare_workspace_job(request['limit'], request['perProcess'])
+                self._limit_unsandboxed(request['limit'], request['perProcess'])
             if request.get('scheduling'):
                 set_scheduling(request['limit'], request['scheduling'])
             send({'limited': request['limit']})
@@ -143,7 +143,7 @@ class Reaper:
         if worker['uid'] is not None:
             self._user_ids.adopt(worker['uid'])
 
-    def _prepare_workspace_job(self, pid: int, limits: JsonObject) -> None:
+    def _limit_unsandboxed(self, pid: int, limits: JsonObject) -> None:
         limit_process(pid, limits)
         if pid in self._watched:
             set_mark(pid, self._watched[pid]['mark'])

@@ -78,7 +78,7 @@ class NodeWorker {
     try {
       for (const folder of [head.folder, head.files, head.output]) if (folder !== undefined) checkAccess(folder);
       if (head.output !== undefined) this.state.output = new OutputFolder(head.output, head.folder);
-      this.state.exitsInShutdown = head.workspace !== undefined;
+      this.state.exitsInShutdown = head.ownEnvironment !== undefined;
       this.state.limitMessages = head.limits?.words;
       results.strict = head.strictJson === true;
       Object.assign(process.env, head.env);
@@ -87,7 +87,7 @@ class NodeWorker {
       this.#leftFiles = new LeftFiles();
       setPackageFolder(head.folder);
       this.#script = new Script(head, this.state, this.#sources);
-      if (head.workspace !== undefined) process.chdir(head.workspace.folder);
+      if (head.ownEnvironment !== undefined) process.chdir(head.ownEnvironment.folder);
       await this.#script.load(head, this.channel);
       this.#context = new SavedContext();
       this.#left = this.#script.isPool ? undefined : this.#leftFiles.find();

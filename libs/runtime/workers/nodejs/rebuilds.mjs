@@ -1,4 +1,4 @@
-/** Keeps a worker of a workspace job from starting with another version of the code than the workers before it. */
+/** Keeps a worker that loads real files from starting with another version of the code than the workers before it. */
 import { statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';

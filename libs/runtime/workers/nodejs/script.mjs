@@ -89,14 +89,14 @@ export class Script {
   }
 
   async load(head, channel) {
-    const codeFolder = head.workspace?.codeFolder ?? head.folder;
+    const codeFolder = head.ownEnvironment?.codeFolder ?? head.folder;
     // Node.js identifies a module by its real path.
     const folder = codeFolder === undefined ? process.cwd() : realpathSync(codeFolder);
-    const root = head.workspace === undefined ? folder : undefined;
+    const root = head.ownEnvironment === undefined ? folder : undefined;
     const entry = { path: resolvePath(folder, head.filename), text: head.text, root };
     this.sources.open(folder, entry);
     this.#loader = new Loader(entry, this.das, channel);
-    const codeAt = head.workspace?.codeAt;
+    const codeAt = head.ownEnvironment?.codeAt;
     const folders = [folder, process.cwd()];
     if (codeAt !== undefined) this.#checkVersion = () => checkUnchanged(this.#loader.listLoaded(), folders, codeAt);
     const exported = await this.#state.ending.waitForImport(this.#loader.loadEntry());

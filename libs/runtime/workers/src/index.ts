@@ -21,7 +21,7 @@ export {
   formatDroppedNotice,
   newLogBudget,
 } from './core/log-lines.js';
-export { NodeIncompatibleError, WorkerExitedError } from './ports/errors.js';
+export { NodeIncompatibleError, WorkerExitedError, missingEnvironmentCode } from './ports/errors.js';
 export type { RuntimeWorker, WorkerPosition } from './ports/runtime.js';
 export type {
   Overlap,
@@ -37,7 +37,7 @@ export type {
   WorkSink,
   WorkerJournal,
 } from './ports/work.js';
-export type { Inspection, ScriptJob, ScriptText, WorkerWorkspace } from './ports/script.js';
+export type { Inspection, ScriptJob, ScriptText, OwnEnvironment } from './ports/script.js';
 export type { EvictionCause } from './core/evictions.js';
 export { sharedIdleMs } from './core/pool-plan.js';
 export { probeWorker } from './pool/probe-worker.js';
@@ -49,8 +49,8 @@ export { PythonRuntime } from './python/python-runtime.js';
 export { type StartFailures } from './pool/fresh-workers.js';
 export { type ExceededLimit, type LogListener, type LogStream, PooledWorker } from './pool/pooled-worker.js';
 export { WorkerPool } from './pool/worker-pool.js';
-export { WorkspaceRuntimes, type OwnInterpreter } from './pool/workspace-runtimes.js';
-export { WorkspacePool } from './pool/workspace-pool.js';
+export { UnsandboxedRuntimes, type OwnInterpreter } from './pool/unsandboxed-runtimes.js';
+export { UnsandboxedPool } from './pool/unsandboxed-pool.js';
 export type { FindVenvStart } from './pool/venv-workers.js';
 export { type LanguageBinding, WorkerPools } from './pool/worker-pools.js';
 export type { StartOptions } from './pool/start-worker.js';

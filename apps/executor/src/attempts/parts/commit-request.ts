@@ -1,5 +1,5 @@
 /* Converts the outcome of a part to the request that the store gets. */
-import { type CommitRequest, type Failure, type ItemFailure, getMode, limits } from '@das/contracts';
+import { type CommitRequest, type Failure, type ItemFailure, isSandboxed, limits } from '@das/contracts';
 import { type Commit, type PartOutcome, countDoneItems, createFatalCommit } from '@das/executor-core';
 import type { PartContext } from './part-context.js';
 
@@ -44,7 +44,7 @@ function createRequest(context: PartContext, outcome: PartOutcome, busyMs: numbe
     attempt: toAttemptRef(context),
     node: workers.node,
     runId: context.runId,
-    sandbox: getMode(spec) === 'sandbox' ? workers.sandbox.layer : undefined,
+    sandbox: isSandboxed(spec) ? workers.sandbox.layer : undefined,
     rows: [],
     done: [...outcome.done],
     failures: outcome.failures.map((failure, i) => {

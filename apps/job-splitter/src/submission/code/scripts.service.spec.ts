@@ -120,10 +120,10 @@ describe('a script in a workspace job', () => {
   /** Only node-2 has the workspace `own`. `parse` gives the reply of the nodes' own interpreter. */
   function createCluster(parse: () => object) {
     const asked: unknown[] = [];
-    const request = async (_: unknown, { workspace }: { workspace?: string }, { node }: { node: string }) => {
-      asked.push(workspace);
-      if (workspace === undefined) return { body: parse() };
-      if (workspace === own && node === 'node-2') return { body: { functions } };
+    const request = async (_: unknown, { environment }: { environment?: string }, { node }: { node: string }) => {
+      asked.push(environment);
+      if (environment === undefined) return { body: parse() };
+      if (environment === own && node === 'node-2') return { body: { functions } };
       throw new Fault('WORKSPACE_UNAVAILABLE', 'no manifest');
     };
     const nodes = { listCodeReaders: async () => ['node-1', 'node-2'].map(parseNodeId) };

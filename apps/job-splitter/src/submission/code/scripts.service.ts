@@ -7,7 +7,6 @@ import {
   type ReplyOf,
   type RequestOf,
   type StoredObject,
-  getMode,
   inspectScript,
   limits,
   defaultLanguage,
@@ -122,7 +121,7 @@ export class ScriptsService {
     const first = this.parse(request, readers);
     const parsed = await first.catch(() => undefined);
     if (workspace !== undefined && !isComplete(parsed ?? {}, request.codeText)) {
-      const reply = await this.parse({ ...request, workspace }, readers).catch((error: unknown) =>
+      const reply = await this.parse({ ...request, environment: workspace }, readers).catch((error: unknown) =>
         this.log.warn({ error: getErrorMessage(error) }, 'no node could parse the script in its workspace'),
       );
       if (reply !== undefined) return { reply, isPrivate: true };
@@ -164,7 +163,7 @@ export class ScriptsService {
   private async askOthers(request: Request, readers: Readers, first: Fault): Promise<Reply> {
     const endMs = this.clock.monotonic() + apiLimits.inspectOthersMs;
     const { inspectNodesMax, venvNodesMax, venvNodesAtOnce } = apiLimits;
-    const fitsAnyNode = (request.venv ?? request.python ?? request.workspace) === undefined;
+    const fitsAnyNode = (request.venv ?? request.python ?? request.environment) === undefined;
     const [max, atOnce] = fitsAnyNode ? [inspectNodesMax, 1] : [venvNodesMax, venvNodesAtOnce];
     const others = (await this.nodes.listCodeReaders(readers)).filter((node) => node !== this.node);
     const said = await findFirstSuccess(others.slice(0, max), atOnce, async (node) => {
@@ -176,7 +175,7 @@ export class ScriptsService {
       }
     });
     if ('answer' in said) return said.answer;
-    throw fitsAnyNode || getMode(request) === 'workspace'
+    throw fitsAnyNode || request.environment !== undefined
       ? first
       : mergeRefusals([[this.node, first], ...said.refusals]);
   }

@@ -30,10 +30,13 @@ export async function inheritAttributes(
     const message = `items have the ${unmet.join(', ')} of ${node}, and not of your command${isOwn ? `; to change that, run ${remedy}` : ''}`;
     await note(spec.job, `attributes-${node}`, message);
   }
-  const { workspace } = own.script;
+  const { ownEnvironment } = own.script;
   return {
     ...own,
-    script: { ...own.script, workspace: workspace && { ...workspace, ignoredSignals: wanted.ignoredSignals } },
+    script: {
+      ...own.script,
+      ownEnvironment: ownEnvironment && { ...ownEnvironment, ignoredSignals: wanted.ignoredSignals },
+    },
     processLimits: limitOpenFiles(spec, own.processLimits ?? {}, wanted.openFiles),
     scheduling: fitScheduling(wanted, ofNode),
   };

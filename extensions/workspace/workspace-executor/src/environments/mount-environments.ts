@@ -118,10 +118,10 @@ function withMountVariables(
   hasGpus: boolean,
   settings: RemoteSettings,
 ): WorkspaceSetup['script'] {
-  const { workspace } = script;
-  if (workspace?.variables === undefined) return script;
+  const { ownEnvironment: own } = script;
+  if (own?.variables === undefined) return script;
   return {
     ...script,
-    workspace: { ...workspace, isRemote: true, variables: addMountVariables(workspace.variables, hasGpus, settings) },
+    ownEnvironment: { ...own, isRemote: true, variables: addMountVariables(own.variables, hasGpus, settings) },
   };
 }

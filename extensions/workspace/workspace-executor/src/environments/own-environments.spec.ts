@@ -6,7 +6,8 @@ const context = { node: 'lab', limits: { total: {} } } as OwnContext;
 const spec = { job: 'j-1', language: 'command', command: {}, options: {} } as JobSpec;
 const create = (settings: Partial<OwnSettings>) =>
   createOwnEnvironment(context, spec, { folder: '/', umask: 0, limits: {}, variables: {}, secrets: [], ...settings });
-const readZone = async (settings: Partial<OwnSettings>) => (await create(settings)).script.workspace?.variables?.['TZ'];
+const readZone = async (settings: Partial<OwnSettings>) =>
+  (await create(settings)).script.ownEnvironment?.variables?.['TZ'];
 
 describe('an item of a workspace job', () => {
   it('gets the zone of its submitter if the node would give it another one', async () => {

@@ -74,10 +74,10 @@ export async function createOwnEnvironment(
   if (lowerLimits.length > 0) await noteLowered(context, spec, lowerLimits.join(', '));
   const secrets = masked.flatMap((name) => variables[name] ?? []);
   return {
-    binding: { isWorkspaceJob: true, interpreter },
+    binding: { isUnsandboxed: true, interpreter },
     script: {
       umask,
-      workspace: { folder, codeFolder, codeAt, modulePath, ...(interpreter === undefined && { variables }) },
+      ownEnvironment: { folder, codeFolder, codeAt, modulePath, ...(interpreter === undefined && { variables }) },
     },
     processLimits: fitProcessLimits({ ...settings.limits, ...limitFiles(spec, context.limits) }, nodeSettings.limits),
     lowerLimits,

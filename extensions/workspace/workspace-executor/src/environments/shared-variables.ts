@@ -17,11 +17,11 @@ export function checkSlurmVariables(manifest: WorkspaceManifest, env: Env): void
  * worker replaces it then, as in a sandbox.
  */
 export function supplyTempFolder(base: WorkspaceSetup, { variables, folder }: WorkspaceManifest): WorkspaceSetup {
-  const { workspace } = base.script;
+  const { ownEnvironment: own } = base.script;
   const { interpreter } = base.binding;
   const { TMPDIR } = variables;
-  const given = interpreter?.variables ?? workspace?.variables;
-  if (!TMPDIR || workspace === undefined || given?.['TMPDIR']) return base;
+  const given = interpreter?.variables ?? own?.variables;
+  if (!TMPDIR || own === undefined || given?.['TMPDIR']) return base;
   const isShared = existsSync(resolve(folder, TMPDIR));
   if (interpreter !== undefined) {
     const supplied = { ...interpreter, variables: { ...given, TMPDIR }, lacksTempFolder: !isShared };
@@ -30,9 +30,9 @@ export function supplyTempFolder(base: WorkspaceSetup, { variables, folder }: Wo
   return {
     ...base,
     hooks: {
-      locateWorkspace: ({ place }) => ({
-        ...workspace,
-        variables: { ...workspace.variables, TMPDIR: isShared ? TMPDIR : place.folder },
+      locateEnvironment: ({ place }) => ({
+        ...own,
+        variables: { ...own.variables, TMPDIR: isShared ? TMPDIR : place.folder },
       }),
     },
   };

@@ -2,7 +2,7 @@ import { hostname } from 'node:os';
 import type { Assignment, JobSpec } from '@das/contracts';
 import type { RemoteSettings } from '@das/contracts/file-protocol';
 import { combineWithLogin, moveVariables } from '@das/transfer-folders';
-import type { WorkerWorkspace } from '@das/workers';
+import type { OwnEnvironment } from '@das/workers';
 import { Injectable } from '@nestjs/common';
 import { RemoteJobs } from '../remote/remote-jobs.js';
 import { getTempFolder, getTransferRoot } from '../remote/transfer/transfer-folder.js';
@@ -51,8 +51,8 @@ export class TransferEnvironments implements Environments {
       ...own,
       binding: { ...own.binding, revision },
       hooks: {
-        locateWorkspace({ place, gone }) {
-          const moved = moveWorkspace(own.script.workspace!, settings, place.folder);
+        locateEnvironment({ place, gone }) {
+          const moved = moveEnvironment(own.script.ownEnvironment!, settings, place.folder);
           return confine?.(moved, place.folder, gone) ?? moved;
         },
       },
@@ -84,7 +84,7 @@ export class TransferEnvironments implements Environments {
   }
 }
 
-function moveWorkspace(workspace: WorkerWorkspace, settings: RemoteSettings, workerFolder: string): WorkerWorkspace {
+function moveEnvironment(workspace: OwnEnvironment, settings: RemoteSettings, workerFolder: string): OwnEnvironment {
   const root = getTransferRoot(workerFolder);
   const folder = root + workspace.folder;
   const { HOME: loginHome = '' } = workspace.variables ?? {};

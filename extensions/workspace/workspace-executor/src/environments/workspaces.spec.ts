@@ -66,7 +66,7 @@ it('starts the interpreter of the submitter with the variables of the manifest, 
   const { workspaces, notes } = await createNode();
   const { binding, script, mask, processLimits } = await workspaces.open(spec, assignment);
   const variables = { PATH: '/home/ann/bin', TMPDIR: '/a', PYTHONHASHSEED: '0', OMP_NUM_THREADS: '1' };
-  expect(binding).toMatchObject({ isWorkspaceJob: true, interpreter: { path: '/bin/py', folder: '/', variables } });
+  expect(binding).toMatchObject({ isUnsandboxed: true, interpreter: { path: '/bin/py', folder: '/', variables } });
   expect(JSON.stringify(binding)).not.toContain('of the node');
   expect({ umask: script.umask, processLimits, notes }).toEqual({ umask: 0o27, processLimits: {}, notes: [] });
   expect(mask.hideInFailure({ code: 'X', message: 'open sesame' }).message).not.toContain('sesame');
@@ -88,8 +88,8 @@ it('gives a command its variables without a hash seed, and the limits of its job
     { ...spec, language: 'command', command, options },
     assignment,
   );
-  expect(script.workspace?.variables).toMatchObject({ TOKEN: 'open sesame', OMP_NUM_THREADS: '3' });
-  expect(script.workspace?.variables).not.toHaveProperty('PYTHONHASHSEED');
+  expect(script.ownEnvironment?.variables).toMatchObject({ TOKEN: 'open sesame', OMP_NUM_THREADS: '3' });
+  expect(script.ownEnvironment?.variables).not.toHaveProperty('PYTHONHASHSEED');
   expect(processLimits).toEqual({ FSIZE: [2_048, 2_048] });
 });
 
@@ -106,7 +106,7 @@ describe('the attributes of a submitter', () => {
     ).toMatchObject({
       scheduling: { ioPriority: 7 },
       processLimits: { NOFILE: [50, 99] },
-      script: { workspace: { ignoredSignals: [1] } },
+      script: { ownEnvironment: { ignoredSignals: [1] } },
       notes: [expect.stringContaining('items have the personality of lab-2')],
     }));
 
@@ -210,13 +210,13 @@ describe('a host that shares the folder', () => {
     ['if the job may not run remotely', () => createSshHost(), spec],
     ['under Slurm', async () => (await createNode({}, otherHost)).workspaces, trusting],
   ])('works directly %s', async (_, createHost, job) =>
-    expect(await (await createHost()).open(job, assignment)).toHaveProperty('binding.isWorkspaceJob'),
+    expect(await (await createHost()).open(job, assignment)).toHaveProperty('binding.isUnsandboxed'),
   );
 
   it('keeps working directly after its mount was repaired', async () => {
     const host = await createSshHost({}, jest.fn(async () => true).mockResolvedValueOnce(false));
     await host.open(trusting, assignment);
-    expect(await host.open(trusting, assignment)).toHaveProperty('binding.isWorkspaceJob');
+    expect(await host.open(trusting, assignment)).toHaveProperty('binding.isUnsandboxed');
   });
 
   it('takes no part if the command names a variable of Slurm that it lacks', async () => {
@@ -231,8 +231,8 @@ describe('a host that shares the folder', () => {
     const changes = { interpreter: undefined, variables: { TMPDIR } };
     const { workspaces } = await createNode(changes, otherHost, undefined, {});
     const { script, hooks } = await workspaces.open(spec, assignment);
-    const located = await hooks?.locateWorkspace?.({ place: { folder: '/worker' } } as never);
-    expect((located ?? script.workspace)?.variables).toMatchObject({ TMPDIR: expected });
+    const located = await hooks?.locateEnvironment?.({ place: { folder: '/worker' } } as never);
+    expect((located ?? script.ownEnvironment)?.variables).toMatchObject({ TMPDIR: expected });
   });
 
   it.each([

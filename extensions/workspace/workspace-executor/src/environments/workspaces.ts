@@ -1,5 +1,5 @@
 import { type Assignment, Fault, type JobSpec } from '@das/contracts';
-import type { WorkspaceParser } from '@das/environments';
+import type { OwnParser } from '@das/environments';
 import {
   type IntentFolder,
   type JournalFolder,
@@ -137,7 +137,7 @@ export class Workspaces implements Environments {
   }
 
   /** Returns what a worker needs to parse a script of the workspace. @throws NodeIncompatibleError. */
-  async findParser(workspace: string): Promise<WorkspaceParser> {
+  async findParser(workspace: string): Promise<OwnParser> {
     const settings = this.#toSettings(await this.checker.check(workspace));
     const { interpreter: path, folder, codeFolder } = settings;
     if (path === undefined) throw createRefusal('the job is a command, which has no interpreter');

@@ -5,7 +5,7 @@ import { type Clock, succeeds } from '@das/kernel';
 import { locateFile } from '@das/kernel/installation';
 import { CLOCK, CommonSettings } from '@das/platform';
 import { readLandlockVersion, removeFolder } from '@das/sandbox';
-import type { WorkerWorkspace } from '@das/workers';
+import type { OwnEnvironment } from '@das/workers';
 import { Inject, Injectable } from '@nestjs/common';
 import { WorkspaceSettings } from '../config.js';
 import { getTempFolder, getTransferRoot } from '../remote/transfer/transfer-folder.js';
@@ -21,10 +21,10 @@ const optOut = 'export DAS_WRITE_CONFINEMENT=off';
 
 /** Adds the confinement to the workspace of a new worker. `gone` resolves when that worker has ended. @throws file system errors. */
 export type Confine = (
-  workspace: WorkerWorkspace,
+  workspace: OwnEnvironment,
   workerFolder: string,
   gone: Promise<unknown>,
-) => Promise<WorkerWorkspace>;
+) => Promise<OwnEnvironment>;
 
 /** Keeps the items of a job with `--host-programs` from changing the other files of this host (ADR 30). */
 @Injectable()

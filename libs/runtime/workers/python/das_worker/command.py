@@ -16,11 +16,11 @@ from .files import open_files
 from .journal import Journal
 from .missing_programs import create_mark_folder
 from .output_folder import link_files
+from .own_environment import confine_writes, enter_folder
 from .piping import Run, how_it_ended
 from .program import FOLDER, Program, environment, explain_noexec, part_environment
 from .stderr import FAILURE_LINES, choose_headline, split_lines, write_all
 from .temp_folders import TempFolders
-from .workspace import confine_writes, enter_folder
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -60,12 +60,12 @@ class Command:
         self.files = open_files(head)
         self._env = environment(head)
         self.env = self._env
-        self.is_workspace_job = 'workspace' in head
+        self.is_sandboxed = 'ownEnvironment' not in head
         # The job slots of the running items.
         self._slots: set[int] = set()
-        self.bundle: str | None = None if self.is_workspace_job else head.get('folder')
+        self.bundle: str | None = head.get('folder') if self.is_sandboxed else None
         self._orphans = Orphans(head)
-        self.temp_folders = TempFolders(not self.is_workspace_job and 'TMPDIR' not in (head.get('env') or {}))
+        self.temp_folders = TempFolders(self.is_sandboxed and 'TMPDIR' not in (head.get('env') or {}))
         if self.program.path is not None:
             # A program may look for its files next to itself: "$(dirname "$0")/ref.txt".
             link_files(head.get('folder'), FOLDER)
@@ -118,7 +118,7 @@ class Command:
     def finish(self, run: Run) -> None:
         """Waits until a run has ended, and deletes its temporary files."""
         try:
-            run.finish(self.is_workspace_job)
+            run.finish(not self.is_sandboxed)
         finally:
             if run.find_missing_program():
                 run.exit = NOT_FOUND
@@ -168,7 +168,7 @@ class Orphans:
     ends, so it waits for these processes."""
 
     def __init__(self, head: CommandHead) -> None:
-        self._are_awaited = bool(head.get('workspace', {}).get('isRemote'))
+        self._are_awaited = bool(head.get('ownEnvironment', {}).get('isRemote'))
         if self._are_awaited:
             adopt_orphans()
 

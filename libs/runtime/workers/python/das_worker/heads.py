@@ -10,7 +10,7 @@ from typing_extensions import NotRequired as Opt
 InspectHead = TypedDict('InspectHead', {'codeFolder': Opt[str], 'filename': str, 'folder': Opt[str],
     'language': Literal['command', 'javascript', 'python'], 'text': str})
 WriteConfinement = TypedDict('WriteConfinement', {'devices': list[str], 'version': int, 'writable': list[str]})
-WorkerWorkspace = TypedDict('WorkerWorkspace', {'codeAt': Opt[int], 'codeFolder': Opt[str],
+OwnEnvironment = TypedDict('OwnEnvironment', {'codeAt': Opt[int], 'codeFolder': Opt[str],
     'confinement': Opt[WriteConfinement], 'folder': str, 'ignoredSignals': Opt[list[int]], 'isRemote': Opt[bool],
     'mayLackPrograms': Opt[bool], 'modulePath': Opt[list[str]], 'variables': Opt[dict[str, str]]})
 Limit = TypedDict('Limit', {'excess': str, 'option': str})
@@ -23,8 +23,8 @@ EffectiveLimits = TypedDict('EffectiveLimits', {'commandOutputBytes': Opt[int], 
 ScriptHead = TypedDict('ScriptHead', {'codeFolder': Opt[str], 'context': Opt[dict[str, Any]],
     'env': Opt[dict[str, str]], 'exactParams': Opt[str], 'fields': Opt[list[str]], 'filename': str, 'files': Opt[str],
     'folder': Opt[str], 'job': str, 'language': Literal['command', 'javascript', 'python'],
-    'limits': Opt[EffectiveLimits], 'node': str, 'output': Opt[str], 'packages': Opt[str], 'params': dict[str, Any],
-    'strictJson': Opt[bool], 'text': str, 'umask': Opt[int], 'workspace': Opt[WorkerWorkspace]})
+    'limits': Opt[EffectiveLimits], 'node': str, 'output': Opt[str], 'ownEnvironment': Opt[OwnEnvironment],
+    'packages': Opt[str], 'params': dict[str, Any], 'strictJson': Opt[bool], 'text': str, 'umask': Opt[int]})
 Spellings = TypedDict('Spellings', {'name': str, 'text': str})
 Values = TypedDict('Values', {'blocks': Opt[Literal['file', 'input']], 'count': Opt[int],
     'fields': Opt[Literal['possible', 'required']], 'names': Opt[list[str]],
@@ -37,10 +37,9 @@ Placeholder = TypedDict('Placeholder', {'base': Opt[int], 'field': Opt[str], 'ma
 CommandHead = TypedDict('CommandHead', {'codeFolder': Opt[str], 'command': Command, 'context': Opt[dict[str, Any]],
     'env': Opt[dict[str, str]], 'exactParams': Opt[str], 'fields': Opt[list[str]], 'filename': str, 'files': Opt[str],
     'folder': Opt[str], 'groups': Opt[list[str]], 'job': str, 'language': Literal['command', 'javascript', 'python'],
-    'limits': Opt[EffectiveLimits], 'node': str, 'output': Opt[str], 'packages': Opt[str], 'params': dict[str, Any],
-    'runsItems': Opt[bool], 'strictJson': Opt[bool], 'text': str, 'umask': Opt[int],
-    'variables': dict[str, Placeholder], 'words': list[list[Union[Placeholder, str]]],
-    'workspace': Opt[WorkerWorkspace]})
+    'limits': Opt[EffectiveLimits], 'node': str, 'output': Opt[str], 'ownEnvironment': Opt[OwnEnvironment],
+    'packages': Opt[str], 'params': dict[str, Any], 'runsItems': Opt[bool], 'strictJson': Opt[bool], 'text': str,
+    'umask': Opt[int], 'variables': dict[str, Placeholder], 'words': list[list[Union[Placeholder, str]]]})
 Overlap = TypedDict('Overlap', {'runningMax': int, 'startedMax': int, 'timeoutMs': Opt[float], 'wallMs': Opt[float]})
 WorkerJournal = TypedDict('WorkerJournal', {'isShared': bool, 'path': str, 'replay': Opt[str], 'stopFile': str})
 MapHead = TypedDict('MapHead', {'attempt': int, 'base': Opt[int], 'buckets': int, 'context': Opt[dict[str, Any]],

@@ -33,7 +33,7 @@ def inspect(head: InspectHead) -> JsonObject:
     if head['language'] == 'command':
         return inspect_command(head['text'])
     folder = head.get('folder')
-    # In a workspace job, the folder of the script can contain any number of unrelated files, so they are not checked.
+    # The real folder of the script can contain any number of unrelated files, so they are not checked.
     found = inspect_script(read_source(head), head['filename'], folder or head.get('codeFolder'))
     if folder and 'fault' not in found:
         fault = fault_in(folder, head['filename'])

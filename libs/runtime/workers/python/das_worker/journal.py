@@ -1,5 +1,5 @@
 """The journal of one part of a local command (ADR 26). With it, a later attempt repeats only the item that was
-running. extensions/workspace/local-workspaces/src/core/journal defines the format, and the executor reads it."""
+running. The executor's extension defines the format, and reads the journal (ADR 26)."""
 
 from __future__ import annotations
 

@@ -26,6 +26,7 @@ from .locks import Locks
 from .mapping import Mapper
 from .once import run_once
 from .output_folder import LeftFiles, OutputFolder
+from .own_environment import adopt_variables, list_ignored_signals
 from .reporting import Full
 from .script import Script
 from .splitting import Differs, split
@@ -33,7 +34,6 @@ from .state import State
 from .steps import gather, main_step, reduce_bucket, step_failure
 from .tracing import ScriptTracing
 from .watcher import Watcher
-from .workspace import adopt_variables, list_ignored_signals
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -80,7 +80,7 @@ class Worker:
             self.state.cpu_ms = job_limits.get('cpuMs')
             failures.set_limit_messages(job_limits['words'])
             limit_results(job_limits['itemOutputBytes'])
-            if 'workspace' not in head:
+            if 'ownEnvironment' not in head:
                 limits.allow(job_limits['fileBytes'], job_limits['processes'], self.own_account)
         if 'output' in head:
             self.state.output = OutputFolder(head['output'], head.get('folder'), self.state.view)
@@ -93,7 +93,7 @@ class Worker:
             os.environ.update(env)
             time.tzset()
         if head['language'] != 'command':
-            self.state.exits_in_shutdown = 'workspace' in head
+            self.state.exits_in_shutdown = 'ownEnvironment' in head
             self.watcher.start()
         self.left_files = LeftFiles()
         self.script, failure = load(head, self.state)

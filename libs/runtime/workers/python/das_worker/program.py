@@ -13,8 +13,8 @@ from das_sandbox.limits import format_cpu_limit
 
 from .encode import format_typed, parse_typed
 from .item_values import ITEM_BYTES_MAX, BadItem, ItemValues
+from .own_environment import find_code_folder, list_ignored_signals, read_first_line, read_shebang
 from .plain_command import expand_plain, parse_plain
-from .workspace import find_code_folder, list_ignored_signals, read_first_line, read_shebang
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -53,12 +53,12 @@ class Program:
         )
         self.per_item = head['command']['perItem'] or self.has_placeholder
         self.path = locate(head) if self.run == 'file' else None
-        self._is_workspace_job = find_code_folder(head) is not None
-        if self.path is not None and self._is_workspace_job:
+        self._is_real_file = find_code_folder(head) is not None
+        if self.path is not None and self._is_real_file:
             self.text = read_first_line(self.path)
         self._default_signals = set(DEFAULT_SIGNALS).difference(list_ignored_signals(head))
         self.shell = find_shell()
-        self.may_be_missing = bool(head.get('workspace', {}).get('mayLackPrograms'))
+        self.may_be_missing = bool(head.get('ownEnvironment', {}).get('mayLackPrograms'))
         self._may_be_plain = self.run == 'shell' and self.per_item and not head.get('runsItems')
 
     def prepare(
@@ -87,7 +87,7 @@ class Program:
     def _list_interpreter(self, path: str) -> list[str]:
         if self.text.startswith('#!'):
             # A sandbox gets an executable copy, so only the person's own file can lack the bit.
-            return read_shebang(self.text) if self._is_workspace_job and not os.access(path, os.X_OK) else []
+            return read_shebang(self.text) if self._is_real_file and not os.access(path, os.X_OK) else []
         return INTERPRETERS.get(os.path.splitext(path)[1].lower(), [self.shell])
 
     def start(self, argv: list[str], files: Sequence[int], env: dict[str, str], cpu_s: float | None = None) -> int:
@@ -151,7 +151,7 @@ def find_shell() -> str:
 
 
 def locate(head: CommandHead) -> str:
-    """Returns the path of a program. In a workspace job, it runs from its own file, so that it finds the files next to it."""
+    """Returns the path of a program. Without a sandbox, it runs from its own file, so that it finds the files next to it."""
     folder = find_code_folder(head)
     return os.path.join(folder, head['filename']) if folder else keep(head['text'], head['filename'])
 

@@ -16,8 +16,8 @@ from .encode import decode_lines
 from .exact import decode_exact
 from .files import open_files
 from .output_folder import find_output_dir
+from .own_environment import avoid_listing_home, check_unchanged, enter_folder, find_code_folder
 from .streams import Streams
-from .workspace import avoid_listing_home, check_unchanged, enter_folder, find_code_folder
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -39,7 +39,7 @@ class Script:
         self.files = open_files(head)
         self.module = types.ModuleType(MODULE)
         self.module.__file__ = place(head, self.module)
-        if 'workspace' in head:
+        if 'ownEnvironment' in head:
             avoid_listing_home()
         self.das = make_das(head, state)
         self.streams = self.das._streams = Streams(state.view)
@@ -161,9 +161,9 @@ def defined_functions(module: types.ModuleType, text: str, head: ScriptHead) -> 
 
 
 def place(head: ScriptHead, module: types.ModuleType) -> str:
-    """Returns the path of the script. If the script is in a bundle or a workspace, also adds its folders to the module
+    """Returns the path of the script. If the script is in a bundle or a real folder, also adds its folders to the module
     search path, as if Python had been started with the script."""
-    sys.path[:] = head.get('workspace', {}).get('modulePath', sys.path)
+    sys.path[:] = head.get('ownEnvironment', {}).get('modulePath', sys.path)
     folder = find_code_folder(head) or head.get('folder')
     if not folder:
         return head['filename']

@@ -10,7 +10,7 @@ from das_sandbox.remove_folder import remove_folder
 
 
 class TempFolders:
-    """`is_wanted`: False if the job is a workspace job or has its own value for TMPDIR, which then stays unchanged."""
+    """`is_wanted`: False if the job has its own environment or its own value for TMPDIR, which then stays unchanged."""
 
     def __init__(self, is_wanted: bool) -> None:
         self._root = os.environ.get('TMPDIR', '')

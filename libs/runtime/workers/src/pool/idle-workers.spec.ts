@@ -5,10 +5,10 @@ import { type FakeStart, FakeProcess, fakeStart } from '../testing/fake-launch.j
 import type { PooledWorker } from './pooled-worker.js';
 import { type Binding, WorkerPool } from './worker-pool.js';
 import { WorkerPools } from './worker-pools.js';
-import type { WorkspacePool } from './workspace-pool.js';
+import type { UnsandboxedPool } from './unsandboxed-pool.js';
 
 const mib = 2 ** 20;
-const noWorkspaces = { endJob() {}, evict() {}, listUnused: () => [], close() {} } as unknown as WorkspacePool;
+const unsandboxed = { endJob() {}, evict() {}, listUnused: () => [], close() {} } as unknown as UnsandboxedPool;
 const shared = { key: 'k', keepMs: sharedIdleMs };
 
 let clock: FakeClock;
@@ -40,7 +40,7 @@ beforeEach(async () => {
   };
   const pool = new WorkerPool({ ...start, reaper, slots: 1 });
   const node = { clock, reaper, totalBytes: 800 * mib, readAvailableBytes: () => 2 ** 40 };
-  pools = new WorkerPools([{ languages: ['python'], pool }], () => Promise.reject(new Error()), noWorkspaces, node);
+  pools = new WorkerPools([{ languages: ['python'], pool }], () => Promise.reject(new Error()), unsandboxed, node);
 });
 afterEach(async () => {
   await pools.close();

@@ -2,12 +2,18 @@ import { FakeClock, until } from '@das/testing';
 import { expectedMs, takenMs } from '../core/pool-plan.js';
 import { type FakeStart, FakeProcess, fakeStart } from '../testing/fake-launch.js';
 import type { NodeMemory } from './idle-memory-watch.js';
-import type { WorkspacePool } from './workspace-pool.js';
+import type { UnsandboxedPool } from './unsandboxed-pool.js';
 import { WorkerPool } from './worker-pool.js';
 import { WorkerPools } from './worker-pools.js';
 
 const noVenvs = (): Promise<never> => Promise.reject(new Error('there are no virtual environments'));
-const noWorkspaces = { size: 0, endJob() {}, evict() {}, listUnused: () => [], close() {} } as unknown as WorkspacePool;
+const unsandboxed = {
+  size: 0,
+  endJob() {},
+  evict() {},
+  listUnused: () => [],
+  close() {},
+} as unknown as UnsandboxedPool;
 const ampleMemory = (clock: FakeClock): NodeMemory => ({
   clock,
   reaper: { measure: async () => ({ bytesByPid: new Map(), isLimitRaised: false }) },
@@ -31,7 +37,7 @@ describe('the pools of a node', () => {
     const first = { languages: ['python'] as const, pool: new WorkerPool({ ...python, slots }) };
     nodePool = new WorkerPool({ ...node, slots, atRest: 1 });
     const second = { languages: ['javascript', 'command'] as const, pool: nodePool };
-    pools = new WorkerPools([first, second], noVenvs, noWorkspaces, ampleMemory(clock));
+    pools = new WorkerPools([first, second], noVenvs, unsandboxed, ampleMemory(clock));
   });
   afterEach(async () => {
     await pools.close();
@@ -79,7 +85,7 @@ describe('a node that cannot run a language', () => {
         { languages: ['javascript'], pool, missing },
       ],
       noVenvs,
-      noWorkspaces,
+      unsandboxed,
       ampleMemory(clock),
     );
     const words = `this node has no workers for javascript: ${missing}`;

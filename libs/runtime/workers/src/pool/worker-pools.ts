@@ -4,7 +4,7 @@ import type { Inspection, ScriptText } from '../ports/script.js';
 import { checkPythonVersion } from '../python/python-runtime.js';
 import type { StartFailures } from './fresh-workers.js';
 import { IdleMemoryWatch, type NodeMemory } from './idle-memory-watch.js';
-import type { WorkspaceBinding, WorkspacePool } from './workspace-pool.js';
+import type { UnsandboxedBinding, UnsandboxedPool } from './unsandboxed-pool.js';
 import type { PooledWorker } from './pooled-worker.js';
 import { type FindVenvStart, VenvWorkers } from './venv-workers.js';
 import type { WorkerPool } from './worker-pool.js';
@@ -18,9 +18,9 @@ export interface RuntimePool {
 }
 
 /** The job for which a worker is used, and the language of the job's script. */
-export interface LanguageBinding extends WorkspaceBinding {
-  /** The worker runs a workspace job, locally or remotely, and not a sandbox job. @default false */
-  readonly isWorkspaceJob?: boolean;
+export interface LanguageBinding extends UnsandboxedBinding {
+  /** The job has its own environment, so its worker gets no sandbox. @default false */
+  readonly isUnsandboxed?: boolean;
   /** Variables that the interpreter of a sandbox must have at its start. The job then gets no worker that was started in advance. */
   readonly startVariables?: Variables | undefined;
   /** The folder of the job's virtual environment. If it is omitted, the node's own Python is used. */
@@ -38,11 +38,11 @@ export class WorkerPools {
   constructor(
     private readonly runtimes: readonly [RuntimePool, ...RuntimePool[]],
     findVenvStart: FindVenvStart,
-    readonly workspacePool: WorkspacePool,
+    readonly unsandboxed: UnsandboxedPool,
     memory: NodeMemory,
     /** Number of GPUs that the pools share. */
     readonly gpus = 0,
-    /** Is set if the node has no sandbox. Only the workspace pool then starts workers. */
+    /** Is set if the node has no sandbox. Only the pool `unsandboxed` then starts workers. */
     readonly sandboxRefusal?: NodeIncompatibleError,
   ) {
     this.#venvs = new VenvWorkers(runtimes[0].pool, findVenvStart);
@@ -50,7 +50,7 @@ export class WorkerPools {
   }
 
   get #all(): readonly WorkerPool[] {
-    return [this.workspacePool, ...this.runtimes.map(({ pool }) => pool)];
+    return [this.unsandboxed, ...this.runtimes.map(({ pool }) => pool)];
   }
 
   /** Number of running worker processes. */
@@ -68,9 +68,9 @@ export class WorkerPools {
    * @throws also NodeIncompatibleError if this node has no workers for the language, cannot use the environment, or has another
    * version of Python.
    */
-  async acquire({ isWorkspaceJob, venv, python, startVariables, ...rest }: LanguageBinding): Promise<PooledWorker> {
+  async acquire({ isUnsandboxed, venv, python, startVariables, ...rest }: LanguageBinding): Promise<PooledWorker> {
     const binding = startVariables === undefined ? rest : { ...rest, own: { variables: startVariables } };
-    const pool = isWorkspaceJob === true ? this.workspacePool : this.#findPool(binding.language);
+    const pool = isUnsandboxed === true ? this.unsandboxed : this.#findPool(binding.language);
     const worker = await (venv === undefined ? pool.acquire(binding) : this.#venvs.acquire(venv, binding));
     this.#owners.set(worker, pool);
     try {

@@ -2,6 +2,9 @@ import type { Failure, FallbackTopic, Annotation } from '@das/contracts';
 import { DasError } from '@das/kernel';
 import type { Exit } from '@das/sandbox';
 
+/** The public error code of a node that cannot provide the own environment of a job. */
+export const missingEnvironmentCode = 'WORKSPACE_UNAVAILABLE';
+
 /** The worker process has exited. Results that it sent before are kept, and all others are lost. The caller must use another worker. */
 export class WorkerExitedError extends DasError {
   readonly code = 'EXECUTION_WORKER_GONE';
@@ -23,7 +26,7 @@ export class NodeIncompatibleError extends DasError {
     readonly failure:
       | 'VENV_UNAVAILABLE'
       | 'PYTHON_UNAVAILABLE'
-      | 'WORKSPACE_UNAVAILABLE'
+      | typeof missingEnvironmentCode
       | 'REMOTE_NEEDED'
       | 'REMOTE_REFUSED'
       | 'REMOTE_FAILED'

@@ -8,7 +8,7 @@ export interface ScriptText {
   readonly filename: string;
   /** The source text. */
   readonly text: string;
-  /** For the inspection of a workspace job: the real folder of the script, whose modules can define its functions. */
+  /** For an inspection without a sandbox: the real folder of the script, whose modules can define its functions. */
   readonly codeFolder?: string | undefined;
 }
 
@@ -22,8 +22,8 @@ export interface WriteConfinement {
   readonly devices: readonly string[];
 }
 
-/** Where a workspace job runs. */
-export interface WorkerWorkspace {
+/** The real folder and the variables that a job brings with it, in place of those of a sandbox. */
+export interface OwnEnvironment {
   /** The worker is remote. A part of a command then ends only after all processes of its items, because they can still write. */
   readonly isRemote?: boolean | undefined;
   /** The host uses its own programs. A command that lacks one fails, whatever its exit code is. */
@@ -65,7 +65,7 @@ export interface ScriptJob extends ScriptText {
   /** Variables that the worker sets before it loads the script. They travel over its channel, so no other process sees them. */
   readonly env?: Readonly<Record<string, string>> | undefined;
   /** Omitted for a sandbox job. */
-  readonly workspace?: WorkerWorkspace | undefined;
+  readonly ownEnvironment?: OwnEnvironment | undefined;
   /** Replaces the umask of the worker, with which new files are private. */
   readonly umask?: number | undefined;
   /** If true, an item whose result contains NaN or infinite numbers fails. By default, these numbers are replaced by null. */

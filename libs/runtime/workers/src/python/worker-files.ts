@@ -19,7 +19,7 @@ const modules = [
   'records',
   'state',
   'network_watch',
-  'workspace',
+  'own_environment',
   'convert_tables',
   'convert',
   'encode',

@@ -1,4 +1,4 @@
-// Tests the attempt together with the extension for workspace jobs.
+// Tests the attempt of the executor together with this extension.
 import type { Assignment, JobSpec } from '@das/contracts';
 import type { RemoteSettings } from '@das/contracts/file-protocol';
 import type { AttemptView } from '@das/environments';
@@ -6,7 +6,6 @@ import type { Commit } from '@das/executor-core';
 import { drainEventLoop } from '@das/sandbox';
 import { FakeClock, flushPromises, until } from '@das/testing';
 import type { PooledWorker } from '@das/workers';
-import { PartFallbackError, WorkspaceEnvironment } from '@das/workspace-executor';
 import {
   createPrintingWorker,
   createServices,
@@ -16,9 +15,11 @@ import {
   slot,
   startShell,
   toAssignment,
-} from '../testing/attempt-fakes.js';
-import { quiet } from '../testing/fixtures.js';
-import { Attempt } from './attempt.js';
+} from '../../../../../apps/executor/src/testing/attempt-fakes.js';
+import { quiet } from '../../../../../apps/executor/src/testing/fixtures.js';
+import { Attempt } from '../../../../../apps/executor/src/attempts/attempt.js';
+import { PartFallbackError } from '../remote/attempt-file-session.js';
+import { WorkspaceEnvironment } from './workspace-environment.js';
 
 /** Returns the environments of a node that lacks the files of the submitter. */
 function createRemoteEnvironments(part: object, prefetch = quiet) {

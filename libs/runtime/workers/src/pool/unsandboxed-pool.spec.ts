@@ -7,8 +7,8 @@ import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
 import { FakeProcess, type FakeStart, fakeStart } from '../testing/fake-launch.js';
 import { openStateFile } from '../protocol/state-file.js';
-import { WorkspacePool } from './workspace-pool.js';
-import { WorkspaceRuntimes } from './workspace-runtimes.js';
+import { UnsandboxedPool } from './unsandboxed-pool.js';
+import { UnsandboxedRuntimes } from './unsandboxed-runtimes.js';
 
 const scripts = {
   python: `
@@ -23,7 +23,7 @@ export function map() {}`,
 };
 
 let start: FakeStart | undefined;
-let pool: WorkspacePool;
+let pool: UnsandboxedPool;
 afterEach(async () => {
   await pool?.close();
   await start?.close();
@@ -40,7 +40,7 @@ async function startIdleWorker(language: keyof typeof scripts, script = scripts[
     clock: new SystemClock(),
   });
   start = await fakeStart(clock, () => new FakeProcess());
-  pool = new WorkspacePool({ ...start, createStateFile: openStateFile, slots: 1 }, new WorkspaceRuntimes(python));
+  pool = new UnsandboxedPool({ ...start, createStateFile: openStateFile, slots: 1 }, new UnsandboxedRuntimes(python));
   const [path, filename] = language === 'python' ? [python.path, 'job.py'] : [process.execPath, 'job.mjs'];
   const worker = await pool.acquire({
     job: 'a',

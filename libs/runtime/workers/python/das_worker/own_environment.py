@@ -1,5 +1,5 @@
-"""The worker of a workspace job runs in the folder of the submitter, with the submitter's variables. `head['workspace']` describes
-them. The worker prepares its own files first, and enters that folder just before the code of the job runs."""
+"""A worker without a sandbox runs in the folder and with the variables that `head['ownEnvironment']` describes. It prepares
+its own files first, and enters that folder just before the code of the job runs."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ FIRST_LINE_BYTES_MAX = 4096
 
 def adopt_variables(head: ScriptHead) -> None:
     """Replaces the environment of a worker that was started before its job was known."""
-    variables = head.get('workspace', {}).get('variables')
+    variables = head.get('ownEnvironment', {}).get('variables')
     if variables is None:
         return
     kept = {name: os.environ[name] for name in OF_THE_NODE if name in os.environ}
@@ -37,21 +37,21 @@ def adopt_variables(head: ScriptHead) -> None:
 def list_ignored_signals(head: ScriptHead) -> list[int]:
     """Returns the signals that items ignore as their submitter does. SIGTERM must stop an item, and with an ignored
     SIGCHLD, the worker would get no exit code."""
-    wanted = head.get('workspace', {}).get('ignoredSignals', [])
+    wanted = head.get('ownEnvironment', {}).get('ignoredSignals', [])
     kept = (signal.SIGTERM, signal.SIGCHLD)
     return [number for number in wanted if number not in kept and number in signal.valid_signals()]
 
 
 def enter_folder(head: ScriptHead) -> None:
     """Changes to the folder of the submitter. Does nothing for a sandbox job. Raises OSError."""
-    if 'workspace' in head:
-        os.chdir(head['workspace']['folder'])
+    if 'ownEnvironment' in head:
+        os.chdir(head['ownEnvironment']['folder'])
 
 
 def confine_writes(head: ScriptHead, own_folders: list[str]) -> None:
     """Restricts what this worker and its items can change, if the job asks for it. The worker itself needs the
     `own_folders`. No other thread may exist yet, because Landlock would not restrict it. Raises OSError."""
-    wanted = head.get('workspace', {}).get('confinement')
+    wanted = head.get('ownEnvironment', {}).get('confinement')
     if wanted is None:
         return
     # Only hosts with their own programs need its threads and sockets.
@@ -66,16 +66,16 @@ def confine_writes(head: ScriptHead, own_folders: list[str]) -> None:
 
 def find_code_folder(head: ScriptHead) -> str | None:
     """Returns the real folder of the script or program, or None if the worker has only a copy."""
-    return head.get('workspace', {}).get('codeFolder')
+    return head.get('ownEnvironment', {}).get('codeFolder')
 
 
 def check_unchanged(head: ScriptHead, script: object) -> None:
     """Raises ImportError if a loaded module of the user is newer than the job, so that earlier workers can run another
     version. The text of `script` was submitted."""
-    workspace = head.get('workspace')
-    if workspace is None or 'codeAt' not in workspace:
+    own = head.get('ownEnvironment')
+    if own is None or 'codeAt' not in own:
         return
-    folders = [workspace.get('codeFolder', workspace['folder']), workspace['folder']]
+    folders = [own.get('codeFolder', own['folder']), own['folder']]
     for name, module in list(sys.modules.items()):
         # An attribute of a lazy module would load it.
         path = object.__getattribute__(module, '__dict__').get('__file__') if isinstance(module, ModuleType) else None
@@ -83,7 +83,7 @@ def check_unchanged(head: ScriptHead, script: object) -> None:
         if is_ours or not isinstance(path, str) or not is_own_module(path, folders):
             continue
         # `codeAt` is rounded down.
-        if os.path.exists(path) and os.stat(path).st_ctime * 1000 >= workspace['codeAt'] + 1:
+        if os.path.exists(path) and os.stat(path).st_ctime * 1000 >= own['codeAt'] + 1:
             raise ImportError(
                 '%s has changed since this job began, so a new worker would run another version of the code. '
                 'To continue the job with the new version, run das retry' % path
@@ -103,8 +103,9 @@ def is_own_module(path: str, folders: list[str]) -> bool:
 
 
 def read_first_line(path: str) -> str:
-    """Returns the line with which a program can name its interpreter. No workspace manifest covers the text that the cluster has
-    stored, so it must not choose what runs. An unreadable program has no such line, and fails when it starts."""
+    """Returns the line with which a program can name its interpreter. The submitter has not vouched for the text that
+    the cluster has stored, so it must not choose what runs.
+    An unreadable program has no such line, and fails when it starts."""
     try:
         with open(path, 'rb') as file:
             return os.fsdecode(file.readline(FIRST_LINE_BYTES_MAX))

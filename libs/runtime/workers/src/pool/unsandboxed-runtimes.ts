@@ -36,8 +36,8 @@ const createMarks = (place: LaunchContext): Command['env'] => ({
   DAS_WORKER_FOLDER: place.folder,
 });
 
-/** The runtimes of workspace jobs. Their workers set no limits, because they get those of the submitter. */
-export class WorkspaceRuntimes {
+/** The runtimes of workers without a sandbox. They set no limits, because they get those of the submitter. */
+export class UnsandboxedRuntimes {
   readonly #python = { bootstrap: getUncheckedBootstrap(), modules: readWorkerSources() };
   readonly #node = { bootstrap: readNodeBootstrap(), start: readNodeStart() };
 

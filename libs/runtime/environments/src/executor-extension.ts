@@ -1,22 +1,22 @@
-import type { FolderRequest } from '@das/contracts';
+import type { FolderRequest, JobSpec, Language, RequestOf, inspectScript } from '@das/contracts';
 import type { JobId } from '@das/kernel';
 import type { JobFolders, NodeLimits } from '@das/sandbox';
 import type { OwnInterpreter } from '@das/workers';
 import type { AttemptView, Environment } from './environment.js';
 
 /**
- * The extension with which an executor runs workspace jobs. The class is the token that a global Nest module provides. An executor without
- * such a module runs only sandboxed jobs.
+ * Runs the jobs that have their own environment instead of a sandbox. The class is the token that a global Nest module provides. An
+ * executor without such a module runs only sandboxed jobs.
  */
-export abstract class WorkspaceJobs {
-  /** Called when an attempt of a workspace job arrives. Must open nothing. */
+export abstract class ExecutorExtension {
+  /** Called when an attempt of such a job arrives. Must open nothing. */
   abstract createEnvironment(attempt: AttemptView): Environment;
 
-  /** Returns what a worker needs to parse a script of a workspace. @throws NodeIncompatibleError. */
-  abstract findParser(workspace: string): Promise<WorkspaceParser>;
+  /** Returns how to parse a script without a sandbox. Returns undefined if a sandbox must parse it. @throws NodeIncompatibleError. */
+  abstract findParser(request: ParserRequest, language: Language): Promise<OwnParser | undefined>;
 
-  /** Returns whether this node has the account and the files of a submitter. */
-  abstract isOwn(workspace: string): Promise<boolean>;
+  /** Returns whether the bundle of a job may stay in the cache of this node after the job has ended. */
+  abstract mayKeepCode(spec: JobSpec): boolean;
 
   /** Returns whether only the leader may start a part of the job here, because it decides what runs remotely. */
   abstract needsLeader(job: JobId): boolean;
@@ -34,9 +34,12 @@ export abstract class WorkspaceJobs {
   abstract close(): Promise<void>;
 }
 
-export interface WorkspaceParser {
-  readonly interpreter: OwnInterpreter;
-  readonly codeFolder: string | undefined;
+export type ParserRequest = Pick<RequestOf<typeof inspectScript>, 'environment' | 'submittedFrom'>;
+
+export interface OwnParser {
+  /** If it is omitted, the worker of a command parses the script. */
+  readonly interpreter?: OwnInterpreter;
+  readonly codeFolder?: string | undefined;
 }
 
 /** The services that the executor offers to its extension. The class is the token. Constructors must not read its members, because they need the start. */

@@ -1,7 +1,7 @@
 import type { Language } from '@das/contracts';
 import { DirectLauncher, type Launcher } from '@das/sandbox';
-import type { WorkspaceRuntimes, OwnInterpreter } from './workspace-runtimes.js';
-import { NodeIncompatibleError } from '../ports/errors.js';
+import type { UnsandboxedRuntimes, OwnInterpreter } from './unsandboxed-runtimes.js';
+import { NodeIncompatibleError, missingEnvironmentCode } from '../ports/errors.js';
 import type { Runtime } from '../ports/runtime.js';
 import type { Inspection, ScriptText } from '../ports/script.js';
 import type { OwnStart, PoolOptions } from './fresh-workers.js';
@@ -9,8 +9,8 @@ import type { PooledWorker } from './pooled-worker.js';
 import { isPermanentStartFailure } from './probe-worker.js';
 import { type Binding, WorkerPool } from './worker-pool.js';
 
-/** A job in the environment of its submitter. A command has no interpreter. */
-export interface WorkspaceBinding extends Omit<Binding, 'own'>, Pick<OwnStart, 'isWaiting'> {
+/** A job with its own environment. A command has no interpreter. */
+export interface UnsandboxedBinding extends Omit<Binding, 'own'>, Pick<OwnStart, 'isWaiting'> {
   readonly language: Language;
   readonly interpreter?: OwnInterpreter | undefined;
   /** For remote execution: starts the worker in a FUSE mount. The workers of root then have their own accounts. */
@@ -20,12 +20,12 @@ export interface WorkspaceBinding extends Omit<Binding, 'own'>, Pick<OwnStart, '
 /** Time for parsing a script (ms). */
 const inspectMs = 20_000;
 
-/** The workers of jobs with a workspace. Without a launcher, they have all rights of the node, so callers must check the workspace manifest first. */
-export class WorkspacePool extends WorkerPool {
+/** The workers without a sandbox. Unless they have a launcher, they have all rights of the node, so the extension must first check the job. */
+export class UnsandboxedPool extends WorkerPool {
   /** `start.launcher` starts the workers of local commands. */
   constructor(
     private readonly start: Omit<PoolOptions, 'runtime'>,
-    private readonly runtimes: WorkspaceRuntimes,
+    private readonly runtimes: UnsandboxedRuntimes,
   ) {
     const runtime = runtimes.createForCommands();
     super({ ...start, runtime, hasOwnAccount: false, atRest: 0 });
@@ -38,7 +38,7 @@ export class WorkspacePool extends WorkerPool {
     launcher,
     isWaiting,
     ...binding
-  }: WorkspaceBinding): Promise<PooledWorker> {
+  }: UnsandboxedBinding): Promise<PooledWorker> {
     const runtime = interpreter
       ? this.#createRuntime(language, interpreter)
       : launcher && this.runtimes.createForRemoteCommands();
@@ -51,16 +51,21 @@ export class WorkspacePool extends WorkerPool {
     return super.acquire({ ...binding, own, runsExitHandlers }).catch((error: unknown) => {
       if (interpreter === undefined || !isPermanentStartFailure(error)) throw error;
       const message = `your ${interpreter.path} cannot run the script: ${error.reason}`;
-      throw new NodeIncompatibleError('WORKSPACE_UNAVAILABLE', message, 'Put another interpreter first in your PATH');
+      throw new NodeIncompatibleError(missingEnvironmentCode, message, 'Put another interpreter first in your PATH');
     });
   }
 
-  /** Parses a script with the interpreter of its submitter. @throws the errors of {@link acquire}; WorkerExitedError. */
-  async inspectWith(interpreter: OwnInterpreter, code: ScriptText): Promise<Inspection> {
+  /** Parses a script with this interpreter, or else in the worker of a command. @throws the errors of {@link acquire}; WorkerExitedError. */
+  async inspectWith(
+    interpreter: OwnInterpreter | undefined,
+    code: ScriptText,
+    codeFolder?: string,
+  ): Promise<Inspection> {
+    if (interpreter === undefined) return this.inspect(code, codeFolder);
     const { clock, createId } = this.start;
     const worker = await this.acquire({ job: createId(), generation: 1, language: code.language, interpreter });
     const cancel = clock.callAfter(inspectMs, () => worker.kill());
-    return worker.runtime.inspect(code).finally(() => {
+    return worker.runtime.inspect({ ...code, codeFolder }).finally(() => {
       cancel();
       worker.kill();
     });
