@@ -19,7 +19,7 @@ const exceptions = {
     'workers/start-watch.ts': 1,
     'body/body.ts': 1,
     'submission/input/blocks.ts': 2,
-    'database/database.service.ts': 2,
+    'database/database-fault.ts': 2,
     'database/pooler-checks.ts': 1,
     'contracts/src/validation-fault.ts': 1,
     'mqtt/open-client.ts': 1,

@@ -16,7 +16,7 @@ import pg, { type Pool, type PoolConfig } from 'pg';
 import { DataSource, MigrationExecutor, type MigrationInterface, type QueryRunner } from 'typeorm';
 import type { StoreConfig } from '../config.js';
 import { entities } from '../entities.js';
-import { getErrorCode } from './database.service.js';
+import { getErrorCode } from './database-fault.js';
 import { checkMigrations, checkNoRestore } from './migration-checks.js';
 import { checkSessionIsDirect, explainRefusedSettings } from './pooler-checks.js';
 import { PrimaryPool } from './primary-pool.js';

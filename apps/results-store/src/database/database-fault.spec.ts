@@ -1,4 +1,4 @@
-import { toDatabaseFault } from './database.service.js';
+import { toDatabaseFault } from './database-fault.js';
 
 describe('a database that cannot be reached', () => {
   it.each(['ECONNREFUSED', 'ECONNRESET', 'ENOENT', 'EACCES', 'EAGAIN', '57P03', '53300'])(

@@ -1,10 +1,9 @@
 import { Fault } from '@das/contracts';
 import { type Clock, getErrorMessage, succeeds } from '@das/kernel';
 import pLimit from 'p-limit';
-import process from 'node:process';
 import { sleep } from '@das/platform';
 import { DatabaseClient } from '@das/store-core/database';
-import type { ClientBase, Pool, PoolClient, QueryResultRow } from 'pg';
+import type { Pool, PoolClient, QueryResultRow } from 'pg';
 import {
   type DataSource,
   type EntityManager,
@@ -13,7 +12,11 @@ import {
   type SelectQueryBuilder,
 } from 'typeorm';
 import { ConnectionQueue } from './connection-queue.js';
-import { type Sql, sql, toPrepared } from './sql.js';
+import { isRolledBack, needsNewConnection, toDatabaseFault } from './database-fault.js';
+import type { Sql } from './sql.js';
+import { type Connect, type Query, type Transaction, queryRows, runOnClient } from './transaction.js';
+
+export type { Query, WriteAtCommit } from './transaction.js';
 
 /** Maximum number of times that a transaction runs if it fails because of deadlocks, serialization failures or stalls. */
 const conflictTriesMax = 6;
@@ -24,28 +27,6 @@ const conflictWaitMs = 3;
 const scansMax = 2;
 /** Maximum number of scans that wait for their turn. */
 const waitingScansMax = 32;
-
-/** Runs a prepared statement, in a transaction or on its own. */
-export type Query = <Row extends QueryResultRow>(statement: Sql) => Promise<Row[]>;
-
-/**
- * Sends a statement together with the commit of the transaction, which saves a round trip. If the statement fails, the transaction fails.
- * Pass `changesRows` only if the statement changes at least one row. The commit then needs no {@link standbyWaitSql}.
- */
-export type WriteAtCommit = (statement: Sql, certainty?: 'changesRows') => undefined;
-
-/** Resolves with the connection of a transaction, after `begin` has succeeded. */
-type Connect = () => Promise<PoolClient>;
-type Transaction<T> = (query: Query, writeAtCommit: WriteAtCommit, connect: Connect) => Promise<T>;
-
-/**
- * Makes the commit of its transaction wait until the synchronous standbys have everything that the transaction has read. Does nothing on a
- * server without such standbys.
- * A commit that waits for a standby becomes visible if its session ends or Postgres restarts, and a failover can then still lose it. So a
- * row that can be read does not justify the reply "already stored". Postgres waits only for transactions that have written to its log.
- */
-export const standbyWaitSql = sql`select pg_logical_emit_message(true, 'das', '')
-  where current_setting('synchronous_standby_names') <> '' and current_setting('synchronous_commit') <> 'off'`;
 
 /** The connection pool. It converts database errors to faults that callers can handle. */
 export class Database {
@@ -170,8 +151,7 @@ export class Database {
       if (unconfirmed) throw unconfirmed;
       return result;
     } catch (thrown) {
-      // A server that does not reply gets no rollback.
-      const mayRecover = !broken && !silent.test(getErrorMessage(thrown)) && !isStale(thrown);
+      const mayRecover = !broken && !needsNewConnection(thrown);
       const isUsable = mayRecover && (await recover?.(client));
       if (isUsable !== true) broken ??= new Error(getErrorMessage(thrown));
       // A statement on a closed connection does not tell why Postgres has closed it.
@@ -183,96 +163,8 @@ export class Database {
   }
 }
 
-/**
- * Runs a transaction on one connection. Statements are sent without waiting for earlier replies, which saves round trips. Replies arrive in
- * the same order.
- * @throws the first error. After this error, Postgres rejects all later statements of the transaction, and `commit` rolls it back.
- */
-async function runOnClient<T>(client: PoolClient, act: Transaction<T>): Promise<T> {
-  const sent: Promise<unknown>[] = [];
-  const send = <R>(ask: () => Promise<R>): Promise<R> => {
-    batchWrites(client);
-    const answer = ask();
-    sent.push(answer);
-    // The reply is awaited later. If the statement fails before that, Node.js would report an unhandled rejection without this handler.
-    answer.catch(() => undefined);
-    return answer;
-  };
-  const waitForAnswers = async (): Promise<void> => {
-    for (const answer of sent) await answer;
-  };
-  const began = send(() => client.query('begin'));
-  const query: Query = async (statement) => {
-    const rows = send(() => queryRows<never>(client, statement));
-    await began;
-    return rows;
-  };
-  let hasWritten = false;
-  const writeAtCommit: WriteAtCommit = (statement, certainty) => {
-    hasWritten ||= certainty === 'changesRows';
-    void send(() => queryRows(client, statement));
-  };
-  try {
-    const result = await act(query, writeAtCommit, () => began.then(() => client));
-    await began;
-    if (!hasWritten) writeAtCommit(standbyWaitSql);
-    void send(() => client.query('commit'));
-    await waitForAnswers();
-    return result;
-  } catch (thrown) {
-    await waitForAnswers();
-    throw thrown;
-  }
-}
-
-/**
- * Sends all statements of one tick of the event loop to Postgres in a single write. Separate writes would cost more system calls, and each
- * of them would wake up the server.
- */
-function batchWrites(client: PoolClient): void {
-  const { stream } = client.connection;
-  stream.cork();
-  process.nextTick(() => stream.uncork());
-}
-
-async function queryRows<Row extends QueryResultRow>(client: ClientBase, statement: Sql): Promise<Row[]> {
-  return (await client.query<Row>(toPrepared(statement))).rows;
-}
-
 function throwAsFault(thrown: unknown): never {
   throw toDatabaseFault(thrown);
 }
 
 const tryRollback = (client: PoolClient): Promise<boolean> => succeeds(client.query('rollback'));
-
-/** Returns the SQLSTATE or the code of a system error, or an empty text. */
-export const getErrorCode = (thrown: unknown): string =>
-  typeof thrown === 'object' && thrown !== null && 'code' in thrown ? String(thrown.code) : '';
-
-/** Postgres has given up the transaction: after a conflict, after a deadlock, or because this process was idle in it for too long. */
-const isRolledBack = (thrown: unknown): boolean => ['40001', '40P01', '25P03'].includes(getErrorCode(thrown));
-
-/** A newer node has added a column to the result of a prepared statement. The statement then works only on a new connection. */
-const isStale = (thrown: unknown): boolean =>
-  getErrorCode(thrown) === '0A000' && (thrown as { routine?: string }).routine === 'RevalidateCachedQuery';
-
-/**
- * SQLSTATE classes and error codes of an unavailable database: 08 (connection), 25006 (read-only standby), 25P03 and 25P04 (the transaction
- * timed out and its connection was closed), 53 (resources), 57 (shutdown, timeout), 28 (login), 40 (conflicts), and the error codes of
- * sockets and the pool. ENOENT, EACCES and EAGAIN come from a Unix socket whose server restarts or is overloaded.
- */
-const away =
-  /^(08|25006|25P03|25P04|28|53|57|40)|^E(CONN|PIPE|TIMEDOUT|HOST|NETUNREACH|NOTFOUND|AI_AGAIN|NOENT|ACCES|AGAIN)/;
-const silent = /Query read timeout/;
-const awayText =
-  /Query read timeout|Connection terminated|timeout expired|timeout exceeded when trying to connect|Client has encountered a connection error|not queryable|Cannot use a pool/i;
-
-/**
- * Converts an error for the caller. If the database is unavailable, returns the Fault STORE_UNAVAILABLE. Returns other database errors
- * unchanged. They count as internal errors.
- */
-export function toDatabaseFault(thrown: unknown): unknown {
-  if (thrown instanceof Fault) return thrown;
-  if (!away.test(getErrorCode(thrown)) && !awayText.test(getErrorMessage(thrown)) && !isStale(thrown)) return thrown;
-  return new Fault('STORE_UNAVAILABLE', `the database is unavailable: ${getErrorMessage(thrown)}`, { cause: thrown });
-}

@@ -1,6 +1,6 @@
 import type { StoredObject } from '@das/contracts';
 import type { JobId } from '@das/kernel';
-import { type Query, standbyWaitSql } from '../database/database.service.js';
+import { type Query, standbyWaitSql } from '../database/transaction.js';
 import { type Sql, inline, nowMs, sql } from '../database/sql.js';
 import type { ObjectEntity } from './object.entity.js';
 
