@@ -41,7 +41,7 @@ const productVariables = listWords(product, variables);
 const composeFiles = ['docker-compose.yml', 'infra/compose/services.yml'];
 /** The settings of nodes, the variables of clients and of Compose, and those that items get. */
 const documented = listWords(
-  [reference, ...['docs/reference/settings.md', 'docs/reference/commands.md', ...composeFiles].map(read)].join(' '),
+  [reference, ...['docs/reference/settings.md', 'docs/reference/jobs.md', ...composeFiles].map(read)].join(' '),
   variables,
 );
 // This name is an injection token of the NestJS module, and not an environment variable.

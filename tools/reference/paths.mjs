@@ -37,6 +37,6 @@ const formatPlaces = (places) => places.map((place) => `\`${place}\``).join(', '
 export const formatPaths = () =>
   joinBlocks(
     '# Places in your home',
-    'These lists belong to [the rules for paths](remote-execution.md#paths). Each place is relative to your home. All other hidden entries are private.',
+    'These lists belong to [the rules for paths](workspace.md#paths). Each place is relative to your home. All other hidden entries are private.',
     sections.map(([title, text, places]) => [`## ${title}`, text, formatPlaces(places)]),
   );

@@ -154,7 +154,7 @@ with \`DAS_\` causes a warning, so you notice a typing error. \`das\` also sets 
 \`NODE_OPTIONS\` reaches your jobs, but not \`das\` and its nodes, because a preload that is meant for your code can break them. To give these
 processes options of Node.js, set \`DAS_NODE_OPTIONS\`. It is not saved for the next start.
 
-For containers, also see [the environment variables of the Compose files](compose.md#environment-variables) and
+For containers, also see [the environment variables of the Compose files](clusters.md#compose) and
 [the values of the Helm chart](../guides/cluster/kubernetes.md#configure).
 
 A secret can be in a file instead, whose path is in the variable with the suffix \`_FILE\`, such as \`DAS_TOKEN_FILE\`. This applies to
@@ -182,7 +182,7 @@ There are three exceptions: each service keeps its own \`service.name\`, traces 
 ## Advanced settings
 
 The defaults of the following settings suit almost every cluster, so change one only in the situation that its entry describes. Unlike the
-settings above, they are not a [stable interface](stability.md), and any release can rename or remove them.
+settings above, they are not a [stable interface](clusters.md#stable-interfaces), and any release can rename or remove them.
 
 ${joinBlocks(advancedSections)}
 `;

@@ -86,7 +86,7 @@ export const commonConfig = z.object({
     .describe('Token that the cluster requires. Default: the file `token` in DAS_HOME, otherwise the login.')
     .meta({ topic: 'client', isSaved: false }),
   DAS_AUTHORITY: textSetting(
-    'File with the keys that issue all credentials (docs/reference/credentials.md), if your own NATS server verifies them. Default: `authority.json` in DAS_HOME.',
+    'File with the keys that issue all credentials (docs/reference/security.md), if your own NATS server verifies them. Default: `authority.json` in DAS_HOME.',
   ).meta({ topic: 'broker' }),
   DAS_CREDENTIAL_FILE: textSetting(
     'File with the credential of this node. `das join` sets it. Default with DAS_AUTHORITY: `<home>/credentials/<node>.json`.',
@@ -112,7 +112,7 @@ export const commonConfig = z.object({
     .enum(['true', 'false'])
     .default('false')
     .describe(
-      'Whether the node belongs to a loopback cluster (docs/reference/credentials.md). It then also accepts plain HTTP, and the cluster token in NATS. `das up` sets it.',
+      'Whether the node belongs to a loopback cluster (docs/reference/security.md). It then also accepts plain HTTP, and the cluster token in NATS. `das up` sets it.',
     )
     .meta({ isSaved: false }),
   DAS_TLS_NAMES: textSetting('Further host names and addresses for the certificate of this node, separated by commas.'),
