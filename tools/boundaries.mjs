@@ -12,7 +12,7 @@ export const groups = {
   runtime: ['foundation', 'jobs'],
   services: ['foundation', 'cluster', 'jobs', 'runtime'],
   clients: ['foundation', 'jobs'],
-  workspace: ['foundation', 'cluster', 'jobs', 'runtime', 'clients'],
+  workspace: ['foundation', 'cluster', 'jobs', 'runtime', 'services', 'clients'],
   launcher: ['foundation', 'cluster', 'jobs', 'runtime', 'clients', 'workspace'],
 };
 
@@ -30,7 +30,7 @@ const database = ['typeorm', 'pg', 'sql-template-tag'];
 const services = ['kernel', 'contracts', 'messaging', 'platform'];
 
 /**
- * The import rules of every project. `das`: the libraries that the project may import (never apps). `npm`: the packages. `node`: whether
+ * The import rules of every project. `das`: the libraries that the project may import. `npm`: the packages. `node`: whether
  * the project may import `node:*`. `testing`: whether it may import from a folder `testing`. boundaries.spec.mjs checks that `das` is equal
  * to the `@das/*` dependencies in the package.json of the project.
  */
@@ -129,6 +129,20 @@ export const projects = {
   'extensions/workspace/mount': {
     das: ['kernel', 'contracts', 'platform', 'sandbox'],
     npm: ['zod', 'lru-cache'],
+    node: true,
+  },
+  'extensions/workspace/workspace-api': {
+    das: [
+      ...services,
+      'store-client',
+      'store-core',
+      'objects',
+      'scheduler',
+      'local-workspaces',
+      'workspace-scheduler',
+      'app-job-splitter',
+    ],
+    npm: [...common, 'express'],
     node: true,
   },
   'extensions/workspace/workspace-scheduler': { das: ['kernel', 'contracts', 'scheduler'], npm: [], node: false },
@@ -250,7 +264,7 @@ export const projects = {
   },
   'apps/telemetry': { das: services, npm: [...common, ...tracing], node: true },
   'apps/node': {
-    das: ['kernel', 'platform', 'authority', 'scheduler', 'workspace-scheduler', 'workspace-executor'],
+    das: ['kernel', 'platform', 'authority', 'workspace-api', 'workspace-executor'],
     npm: ['zod', 'reflect-metadata'],
     node: true,
   },
@@ -309,12 +323,13 @@ export const projects = {
   'tools/reliability': { das: [], npm: [], node: true },
 };
 
-/** The folder of each library, by its name without `@das/`. */
-export const libraries = Object.fromEntries(
-  Object.keys(projects)
+/** The folder of each library, by its name without `@das/`. Of the apps, only the job-splitter has an entry for an extension. */
+export const libraries = Object.fromEntries([
+  ...Object.keys(projects)
     .filter((project) => /^(?:libs|extensions)\//.test(project))
     .map((project) => [project.split('/').at(-1), project]),
-);
+  ['app-job-splitter', 'apps/job-splitter'],
+]);
 
 /**
  * The web page. It runs in the browser, so it has its own build and none of the rules for services. From `kernel`, `contracts` and
@@ -444,6 +459,7 @@ export const folders = {
   'extensions/workspace/transfer-folders': { core: [] },
   'extensions/workspace/file-service': { core: [], stream: [], service: ['core'] },
   'extensions/workspace/workspace-scheduler': { core: [] },
+  'extensions/workspace/workspace-api': { rendezvous: [], series: [], submission: ['series'] },
   'extensions/workspace/workspace-executor': {
     core: [],
     remote: ['core'],
@@ -484,19 +500,7 @@ export const folders = {
     jobs: ['cluster', 'objects', 'operations', 'shared'],
     dashboard: ['cluster', 'jobs', 'operations', 'shared'],
     submission: ['body', 'cluster', 'jobs', 'objects', 'operations', 'shared'],
-    rendezvous: ['cluster', 'operations', 'shared', 'submission'],
-    api: [
-      'auth',
-      'cluster',
-      'dashboard',
-      'jobs',
-      'locks',
-      'objects',
-      'operations',
-      'rendezvous',
-      'shared',
-      'submission',
-    ],
+    api: ['auth', 'cluster', 'dashboard', 'jobs', 'locks', 'objects', 'operations', 'shared', 'submission'],
     grpc: ['api', 'cluster', 'jobs', 'operations', 'shared', 'submission'],
     leader: ['cluster', 'shared'],
   },

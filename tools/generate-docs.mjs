@@ -7,6 +7,7 @@ import { createAsyncApi } from './reference/asyncapi/document.mjs';
 import { formatDecisions } from './reference/decisions.mjs';
 import { formatErrors } from './reference/errors.mjs';
 import { updateGnuOptions } from './reference/gnu-options.mjs';
+import { formatOptionNames } from './reference/option-names.mjs';
 import { formatOptions } from './reference/options.mjs';
 import { formatPaths } from './reference/paths.mjs';
 import { formatPythonHeads } from './reference/python-heads.mjs';
@@ -32,6 +33,7 @@ for (const [path, generate] of [
   ['docs/adr/index.md', () => addNotice(formatDecisions())],
   [parallelPage, () => updateGnuOptions(readFileSync(join(root, parallelPage), 'utf8'))],
   ['libs/foundation/contracts/src/nodes/setting-names.ts', () => formatSettingNames()],
+  ['libs/foundation/contracts/src/values/option-names.ts', () => formatOptionNames()],
   ['libs/runtime/workers/python/das_worker/heads.py', () => formatPythonHeads()],
   ['sdk/python/src/das_node/_client/jobs/keywords.py', () => formatPythonKeywords()],
   // A chart can read only the files in its own folder.

@@ -78,7 +78,7 @@ export const productRules = [
   ...Object.entries(projects).flatMap(limitProject),
   ...limitProject([page.project, page]),
   ...Object.entries(projects)
-    .filter(([project]) => Object.values(libraries).includes(project))
+    .filter(([project]) => /^(?:libs|extensions)\//.test(project))
     .flatMap(limitCore),
   ...Object.entries(folders).flatMap(limitFolders),
 ];

@@ -110,6 +110,8 @@ const bundle = (outDir, entries, output) =>
 async function writeTypes(folder) {
   mkdirSync(folder);
   const declarations = Object.entries(schemas).map(([name, schema]) => declareType(name, schema));
+  const names = { PoolOptionName: contracts.optionsWith.ofPool, PoolJobOptionName: contracts.optionsWith.ofPoolJob };
+  for (const [type, list] of Object.entries(names)) declarations.push(`export type ${type} = '${list.join("' | '")}';`);
   const file = join(folder, 'contracts.d.ts');
   writeFileSync(file, await formatAs(file, declarations.join('\n')));
   writeFileSync(join(folder, 'package.json'), '{ "type": "commonjs" }\n');

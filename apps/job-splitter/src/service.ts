@@ -11,6 +11,13 @@ import { JobSplitterModule } from './job-splitter.module.js';
  */
 const keepAliveMs = 65_000;
 
+/** Cookies and the secret of a session are not allowed. So another page always needs the token, even if its user is signed in. */
+const corsOptions = {
+  allowedHeaders: 'Authorization, Content-Type, Idempotency-Key, Last-Event-ID, Range, traceparent',
+  exposedHeaders: '*',
+  maxAge: 600,
+};
+
 /** Loads the gRPC libraries, which costs time and memory. */
 const loadGrpc = () => import('./grpc/grpc.module.js');
 
@@ -32,6 +39,8 @@ export const service: ServiceDefinition = {
     server.requestTimeout = 0;
     server.keepAliveTimeout = keepAliveMs;
     discardRemainingBody(server, context.clock);
+    const { DAS_CORS_ORIGINS: origin } = loadConfig(apiConfig, context.env);
+    if (origin !== undefined) app.enableCors({ origin: [...origin], ...corsOptions });
     const grpc = loadGrpcConfig(context.env);
     if (grpc !== undefined) (await loadGrpc()).connectGrpc(app, grpc, context);
   },

@@ -13,12 +13,5 @@ export async function loadService(name: ServiceName): Promise<ServiceDefinition>
 
 async function loadExtensions(name: ServiceName): Promise<NonNullable<ServiceDefinition['extensions']>> {
   if (name === 'executor') return [(await import('@das/workspace-executor')).WorkspaceModule];
-  if (name !== 'job-splitter') return [];
-  const { SchedulerExtension } = await import('@das/scheduler');
-  const { workspaceScheduler } = await import('@das/workspace-scheduler');
-  const providers = [{ provide: SchedulerExtension, useValue: workspaceScheduler }];
-  return [{ module: SchedulerExtensionModule, global: true, providers, exports: providers }];
+  return name === 'job-splitter' ? [(await import('@das/workspace-api')).WorkspaceApiModule] : [];
 }
-
-/** The scheduler's extension is pure, so it has no Nest module of its own. */
-class SchedulerExtensionModule {}

@@ -1,4 +1,4 @@
-import type { JobOptions, JobView } from '@das/contracts';
+import type { JobOptions, JobView, PoolJobOptionName, PoolOptionName } from '@das/contracts';
 import type { ItemError } from './errors.js';
 
 /** The default type of `params`. */
@@ -89,25 +89,7 @@ export interface PlaceOptions {
 }
 
 /** The options of a pool. The options of a job among them apply to each job of the pool. */
-export interface PoolOptions
-  extends
-    PlaceOptions,
-    Pick<
-      JobOptions,
-      | 'name'
-      | 'network'
-      | 'read'
-      | 'write'
-      | 'limits'
-      | 'timeoutMs'
-      | 'retryDelayMs'
-      | 'cpus'
-      | 'gpus'
-      | 'placement'
-      | 'priority'
-      | 'rate'
-      | 'itemsPerSlot'
-    > {
+export interface PoolOptions extends PlaceOptions, Pick<JobOptions, PoolOptionName> {
   /**
    * Number of times that a call is repeated after an error, a crash or a timeout (default: 0).
    * It also applies to the items of `submit`, whose default is 2.
@@ -147,23 +129,7 @@ export interface KeyOption {
 export interface RetryOptions extends KeyOption, CallOptions {}
 
 /** The options of `Pool.submit`. They take precedence over the options of the pool. Options for the workers, such as `env` and `limits`, belong to the pool. */
-export interface PoolSubmitOptions
-  extends
-    KeyOption,
-    Pick<
-      JobOptions,
-      | 'name'
-      | 'metadata'
-      | 'tolerate'
-      | 'halt'
-      | 'retries'
-      | 'retryDelayMs'
-      | 'timeoutMs'
-      | 'deadlineMs'
-      | 'priority'
-      | 'concurrency'
-      | 'rate'
-    > {
+export interface PoolSubmitOptions extends KeyOption, Pick<JobOptions, PoolJobOptionName> {
   /** Stops the submission, which then fails with the reason of the signal. It has no effect once `submit` has resolved. */
   readonly signal?: AbortSignal | undefined;
 }

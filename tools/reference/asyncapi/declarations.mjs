@@ -60,7 +60,10 @@ export function listDeclarations() {
 /** Returns for each service the names of the messages that it `handles` and `sends`. `every-service` has those that all six share. */
 export function listUses() {
   const findUses = (...entries) => findMessageUses(entries.flatMap((entry) => listModules(join(root, entry))));
-  const extensions = { executor: ['extensions/workspace/workspace-executor/dist/workspace.module.js'] };
+  const extensions = {
+    executor: ['extensions/workspace/workspace-executor/dist/workspace.module.js'],
+    'job-splitter': ['extensions/workspace/workspace-api/dist/workspace-api.module.js'],
+  };
   const findOwn = (service) => findUses(`apps/${service}/dist/service.js`, ...(extensions[service] ?? []));
   return new Map([
     ...contracts.serviceNames.map((service) => [service, findOwn(service)]),

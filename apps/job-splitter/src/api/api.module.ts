@@ -2,9 +2,7 @@ import { type MiddlewareConsumer, Module, type NestModule, VersioningType } from
 import { APP_FILTER, ApplicationConfig } from '@nestjs/core';
 import type { Request } from 'express';
 import { AuthModule } from '../auth/auth.module.js';
-import { CorsMiddleware } from '../auth/cors.middleware.js';
 import { ClusterModule } from '../cluster/cluster.module.js';
-import { RendezvousModule } from '../rendezvous/rendezvous.module.js';
 import { JobsModule } from '../jobs/jobs.module.js';
 import { LocksModule } from '../locks/locks.module.js';
 import { ObjectsModule } from '../objects/objects.module.js';
@@ -26,7 +24,6 @@ const features = [
   AuthModule,
   SharedModule,
   SubmissionModule,
-  RendezvousModule,
 ];
 
 /** The API over REST and NATS. It exports its services, so that the host can offer them over gRPC too. */
@@ -40,6 +37,6 @@ export class ApiModule implements NestModule {
 
   /** A middleware runs before the guard, so it also counts rejected requests. */
   configure(consumer: MiddlewareConsumer): void {
-    consumer.apply(MetricsMiddleware, CorsMiddleware).forRoutes('{*path}');
+    consumer.apply(MetricsMiddleware).forRoutes('{*path}');
   }
 }

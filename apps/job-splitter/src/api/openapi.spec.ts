@@ -26,6 +26,8 @@ function listMethods(module: object): object[] {
   return [...new Set([...own, ...list('imports').flatMap(listMethods)])];
 }
 const handlers = listMethods(JobSplitterModule);
+/** The extension serves these operations, and has its own tests of them. */
+const ofExtension: ApiOperation[] = [api.pollFileStreams, api.findAttemptNodes];
 
 /** Returns the route of a method, such as `get /v1/jobs/{id}`. Omits the route for unknown requests. */
 function listRoutes(handler: object): string[] {
@@ -37,7 +39,9 @@ function listRoutes(handler: object): string[] {
 
 describe('the table of operations', () => {
   it.each(Object.entries<ApiOperation>(api))('has one handler for %s', (_, operation) => {
-    expect(handlers.filter((method) => Reflect.getMetadata(OPERATION, method) === operation)).toHaveLength(1);
+    expect(handlers.filter((method) => Reflect.getMetadata(OPERATION, method) === operation)).toHaveLength(
+      ofExtension.includes(operation) ? 0 : 1,
+    );
   });
 });
 
@@ -65,7 +69,9 @@ describe('the OpenAPI document', () => {
     const listed = Object.entries(document.paths).flatMap(([path, methods]) =>
       Object.keys(methods).map((method) => `${method} ${path}`),
     );
-    expect(listed.sort()).toEqual([...new Set(handlers.flatMap(listRoutes))].sort());
+    expect(listed.sort()).toEqual(
+      [...new Set([...handlers.flatMap(listRoutes), ...ofExtension.map(({ http }) => http!.toLowerCase())])].sort(),
+    );
   });
 
   it('describes the problem response and the parameters of every route', () => {

@@ -2,45 +2,25 @@ import { Inject, Injectable } from '@nestjs/common';
 import {
   type DrainedNode,
   Fault,
-  type JobOptions,
   type NodeChoice,
   type NodeView,
   type ServiceLogLine,
-  canGetNodes,
-  checkFolders,
   defineRecentLog,
   drainNode,
   getDrained,
-  explainNoneFits,
-  type Placement,
-  isPermitted,
-  awaitsHosts,
-  formatList,
-  getHostSlots,
-  isWithheld,
   mayRunOn,
-  listSkipped,
-  toLabelledNode,
-  checkPermittedLimits,
-  isAvailable,
-  knownNewOptions,
-  layerOption,
-  listNewOptions,
 } from '@das/contracts';
-import { succeeds } from '@das/kernel';
 import { BUS, serviceNames } from '@das/platform';
 import type { ServiceBus } from '@das/messaging';
 import type { Caller } from '../shared/caller.js';
 import { ClusterService } from './cluster.service.js';
-import { checkKnownOptions, checkPermittedFolders } from './node-checks.js';
 
 const drainMs = 5_000;
 const logMs = 3_000;
-const checkFoldersMs = 3_000;
 /** Maximum number of nodes that an error message lists. */
 const listedMax = 20;
 
-/** Drains nodes, reads their logs, and checks whether a node fits the placement and the limits of a job. */
+/** Finds single nodes, drains them, and reads their logs. */
 @Injectable()
 export class NodesService {
   constructor(
@@ -85,23 +65,9 @@ export class NodesService {
     const hasExecutor = ({ state, slots, id }: NodeView): boolean =>
       state === 'alive' && (slots > 0 || id !== undefined);
     const { nodes } = await this.cluster.readNodes();
-    return nodes.filter((node) => isListed(node) && isPlaced(node) && hasExecutor(node)).map(({ name }) => name);
-  }
-
-  /** Returns the names of the reserved nodes that a job does not name, and whether one of its hosts is still missing. Never throws. */
-  async readReservations(choice: NodeChoice): Promise<{ withheld: Set<string>; awaitsHosts: boolean }> {
-    const { nodes } = await this.cluster.readNodes().catch(() => ({ nodes: [] }));
-    const withheld = nodes.filter((node) => isWithheld(choice, node)).map(({ name }) => name);
-    return { withheld: new Set(withheld), awaitsHosts: awaitsHosts(choice, nodes) };
-  }
-
-  /** Returns whether a node on another machine than this one can get the job. Returns false if the nodes are unknown. */
-  async mayRunElsewhere(choice: NodeChoice): Promise<boolean> {
-    const mayGetJob = (node: NodeView): boolean => isAvailable(node) && node.slots > 0 && mayRunOn(choice, node);
-    return Promise.all([this.cluster.readRecentNodes(), this.cluster.readNeighbours()]).then(
-      ([{ nodes }, neighbours]) => nodes.some((node) => !neighbours.has(node.name) && mayGetJob(node)),
-      () => false,
-    );
+    return nodes
+      .filter((node) => node.isUnlisted !== true && isPlaced(node) && hasExecutor(node))
+      .map(({ name }) => name);
   }
 
   /** @throws Fault NODE_NOT_FOUND. */
@@ -128,78 +94,6 @@ export class NodesService {
       hint: `read log/${node}.log in the home on its machine`,
     });
   }
-
-  /**
-   * Checks that at least one known node fits the placement. The node need not be available now, because the job can wait for it.
-   * Returns notes about the parts of the placement that get no work now. A command that runs `once` also runs on a drained node.
-   * @throws Fault NODE_NONE_FITS with the reason.
-   */
-  async checkPlacement(choice: NodeChoice, once: boolean): Promise<string[]> {
-    if ((choice.placement ?? choice.hosts) === undefined) return [];
-    const { nodes } = await this.cluster.readNodes().catch(() => ({ nodes: [] }));
-    if (nodes.length === 0 || canGetNodes(choice, nodes)) return [];
-    if (!nodes.some((node) => mayRunOn(choice, node))) throw createNoneFitsFault(choice, nodes);
-    const states = nodes
-      .filter((node) => !isWithheld(choice, node))
-      .map((node) => (node.drained === true && !once ? { ...node, state: 'drained' } : node));
-    return choice.placement === undefined ? [] : listSkipped(choice.placement, states).map(({ message }) => message);
-  }
-
-  /** @throws Fault NODE_NONE_FITS if all available nodes of the placement refuse the folders. */
-  async checkFolders(options: JobOptions): Promise<void> {
-    const { read, write } = options;
-    if ((read ?? write) === undefined) return;
-    const { nodes } = await this.cluster.readNodes().catch(() => ({ nodes: [] }));
-    if (canGetNodes(options, nodes)) return;
-    const names = nodes
-      .filter((node) => isAvailable(node) && node.slots > 0)
-      .filter((node) => isListed(node) && mayRunOn(options, node))
-      .map(({ name }) => name);
-    await checkPermittedFolders(names, async (node) => {
-      const { body } = await this.bus.request(checkFolders, { read, write }, { node, timeoutMs: checkFoldersMs });
-      return body.refusal;
-    });
-  }
-
-  /**
-   * Checks that the nodes permit the limits of a job and know its options. Jobs that share workers are many and small, and a list of nodes
-   * would be a large part of their cost. So a recent list can accept them, but only a new one refuses them. The same holds for the
-   * surroundings, which most clients send with each job.
-   * @throws Fault NODE_NONE_FITS with the reason; a retryable Fault if the nodes are unknown.
-   */
-  async checkNeeds(options: JobOptions): Promise<void> {
-    const check = async (given: JobOptions, read: ReadNodes): Promise<void> => {
-      await checkLimits(given, read);
-      await checkOptions(given, read);
-    };
-    const { readRecentNodes } = this.cluster;
-    const { surroundings, ...others } = options;
-    if (options.shareWorkers === true && (await succeeds(check(options, readRecentNodes)))) return;
-    const isKnown = surroundings !== undefined && (await succeeds(checkOptions(options, readRecentNodes)));
-    await check(isKnown ? others : options, () => this.cluster.readNodes());
-  }
-
-  /** Checks that the nodes can read a bundle with a layer. @throws like {@link checkNeeds}. */
-  async checkLayer(options: JobOptions): Promise<void> {
-    const check = async (read: ReadNodes) => checkKnownOptions([layerOption], options, (await read()).nodes);
-    await check(this.cluster.readRecentNodes).catch(() => check(() => this.cluster.readNodes()));
-  }
-}
-
-type ReadNodes = () => Promise<{ readonly nodes: readonly NodeView[] }>;
-
-/** @throws Fault NODE_NONE_FITS if nodes of an older version prevent an option; a retryable Fault if the nodes are unknown. */
-async function checkOptions(options: JobOptions, read: ReadNodes): Promise<void> {
-  // A submission has further fields, which are no options.
-  const used = knownNewOptions.filter((name) => listNewOptions(options).includes(name));
-  if (used.length > 0) checkKnownOptions(used, options, (await read()).nodes);
-}
-
-/** @throws Fault NODE_NONE_FITS if no node of the placement permits the limits and has the slots and GPUs. */
-async function checkLimits(options: JobOptions, read: ReadNodes): Promise<void> {
-  if ((options.limits ?? options.cpus ?? options.gpus) === undefined) return;
-  const { nodes } = await read().catch(() => ({ nodes: [] }));
-  checkPermittedLimits(options, nodes);
 }
 
 function createUnknownNodeFault(word: string, nodes: readonly NodeView[]): Fault {
@@ -207,31 +101,5 @@ function createUnknownNodeFault(word: string, nodes: readonly NodeView[]): Fault
   const more = nodes.length > listedMax ? ` and ${nodes.length - listedMax} others` : '';
   return new Fault('NODE_NOT_FOUND', `there is no node ${JSON.stringify(word.slice(0, 64))}`, {
     expected: `one of ${names.join(', ')}${more}`,
-  });
-}
-
-const isListed = ({ isUnlisted }: NodeView): boolean => isUnlisted !== true;
-
-function createNoneFitsFault({ placement, hosts }: NodeChoice, nodes: readonly NodeView[]): Fault {
-  const fitting = nodes.filter((node) => mayRunOn({ placement }, { ...node, isReserved: false }));
-  if (fitting.length === 0) return createUnmetFault(placement ?? {}, nodes);
-  const reasons = fitting.map(({ name }) =>
-    getHostSlots({ hosts }, name) === 0 ? `it has 0 slots on ${name}` : `${name} is reserved for jobs that name it`,
-  );
-  return new Fault('NODE_NONE_FITS', `no node may run this job: ${formatList(reasons)}`, {
-    hint: 'name a node with -S or --node, and give it at least one slot',
-  });
-}
-
-/** An unknown name or ID has its own field, so that a client can name the option that has set it. */
-function createUnmetFault(placement: Placement, nodes: readonly NodeView[]): Fault {
-  const known = nodes.map(({ name, id, labels }) => toLabelledNode(name, id, labels));
-  const select = (label: string): Placement => ({ [label]: placement[label]! });
-  const unknown = ['name', 'id'].find(
-    (label) => placement[label] && !known.some((node) => isPermitted(select(label), node)),
-  );
-  return new Fault('NODE_NONE_FITS', explainNoneFits(unknown ? select(unknown) : placement, known), {
-    field: unknown ? `placement.${unknown}` : 'placement',
-    expected: `${unknown ? 'names or IDs of nodes' : 'labels of a node'}, as \`das nodes\` lists them`,
   });
 }

@@ -6,6 +6,7 @@ import {
   changeableFields,
   getOpenInput,
   isJobEnded,
+  toExtensionView,
   toRepeated,
 } from '@das/contracts';
 import { toIsoString } from '@das/kernel';
@@ -23,8 +24,7 @@ export function toJobView(record: JobRecord, counts: JobCounts | undefined): Job
     name: spec.name,
     owner: spec.owner,
     folder: spec.options.origin?.folder,
-    ...(spec.workspace && { workspace: spec.workspace.id }),
-    ...(spec.workspace?.staysLocal === true && { staysLocal: true }),
+    ...toExtensionView(spec),
     ...(spec.retry === undefined ? {} : { retryOf: spec.retry.of }),
     ...(spec.options.reuse && { reused: { of: spec.options.reuse, items: record.kept ?? 0 } }),
     ...(record.kept && { keptItems: record.kept }),

@@ -1,5 +1,4 @@
-import type { Language } from '@das/contracts';
-import type { ModalSubmission } from './workspace/job-modes.js';
+import type { ExtensionFacts, Language, Submission } from '@das/contracts';
 
 /** Code with a supported language, as either text or a bundle. */
 export interface CheckedCode {
@@ -11,4 +10,4 @@ export interface CheckedCode {
   readonly bundle?: string | undefined;
   readonly entry?: string | undefined;
 }
-export type CheckedSubmission = ModalSubmission & { readonly code: CheckedCode };
+export type CheckedSubmission = Submission & ExtensionFacts & { readonly code: CheckedCode };

@@ -1,6 +1,7 @@
 import type { Functions } from '@das/contracts';
 import { createJobName } from './command.js';
-import { parseSubmission, planJob } from './submission.js';
+import { parseSubmission } from './parse-submission.js';
+import { planJob } from './plan-job.js';
 
 const items = { items: [1] };
 const shell = (text: string, more: object = {}) => ({ code: { language: 'command', text }, input: items, ...more });

@@ -1,4 +1,4 @@
-import { Fault, limits, nameItem } from '@das/contracts';
+import { Fault, isSandboxed, limits, nameItem } from '@das/contracts';
 import type { FieldUse } from '@das/contracts/parallel';
 import { ExactText, type InputFile, InputSummary, describeGrid, formatExactJson, formatGridItems } from '@das/input';
 import type { Clock } from '@das/kernel';
@@ -31,13 +31,13 @@ export function cutBlocks(
 ): InputBlocks {
   const { input, sample } = submission;
   // The blocks of standard input are no files of the submitter, so they arrive as in a sandbox job.
-  const workspace = submission.command?.values?.blocks === undefined ? submission.workspace : undefined;
+  const takesPaths = !isSandboxed(submission) && submission.command?.values?.blocks === undefined;
   if (input !== undefined && ('items' in input || 'files' in input || 'grid' in input)) {
     if (upload !== undefined)
       throw new Fault('INPUT_UNEXPECTED', 'the items were sent twice: in the submission and as the part `input`', {
         field: 'input',
       });
-    if ('files' in input) return cutFiles([input.files], objects, { sample, workspace });
+    if ('files' in input) return cutFiles([input.files], objects, { sample, takesPaths });
     if ('items' in input) return inlineBlocks(input.items.map(formatItem));
     const axes = parseGrid(input.grid, submission.command !== undefined && submission.command.items !== 'json');
     summary.addList(describeGrid(axes));
@@ -51,7 +51,7 @@ export function cutBlocks(
     });
   }
   if (input.format === 'files')
-    return cutFiles(readFileItems(upload, summary, objects, clock, workspace), objects, { sample, workspace });
+    return cutFiles(readFileItems(upload, summary, objects, clock, takesPaths), objects, { sample, takesPaths });
   return cutInput(upload, {
     ...input,
     format: input.format,

@@ -1,5 +1,5 @@
 import { KeyedBody, parseKey } from './idempotency-key.js';
-import { parseSubmission } from './submission.js';
+import { parseSubmission } from './parse-submission.js';
 
 const text = 'def map(item): return item\n';
 const items = (...lines: string[]) => new TextEncoder().encode(lines.map((line) => `${line}\n`).join(''));

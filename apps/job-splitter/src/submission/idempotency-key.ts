@@ -66,11 +66,9 @@ function describeSubmission(submission: CheckedSubmission, envDigest: string | u
     ...rest
   } = submission;
   const format = input !== undefined && ('items' in input || 'files' in input) ? { items: true } : input;
-  // Each call of a client has a new workspace, also if it repeats the key of its user.
-  const workspace = rest.workspace && { ...rest.workspace, id: rest.workspaceName ?? rest.workspace.id };
   const mode = surroundings?.['NODE_ENV'];
   const textDigest = createHash('sha256').update(text).digest('hex');
-  return `${JSON.stringify([recipe, { ...rest, workspace, code, input: format, envDigest, mode }])}\n${textDigest}\n`;
+  return `${JSON.stringify([recipe, { ...rest, code, input: format, envDigest, mode }])}\n${textDigest}\n`;
 }
 
 /** The items follow as lines, so the way in which they have arrived is left out. A later client may choose another way. */

@@ -1,18 +1,18 @@
 import { Inject, Injectable } from '@nestjs/common';
-import { type InputKind, type JobRecord, limits, readItems } from '@das/contracts';
+import { Fault, type InputKind, type JobRecord, limits, readItems } from '@das/contracts';
 import { peekTableForm } from '@das/input';
 import type { Clock } from '@das/kernel';
 import { CLOCK } from '@das/platform';
 import { StoreClient } from '@das/store-client';
 import { UserObjects } from '../objects/user-objects.js';
-import { cutBlocks } from './cut-blocks.js';
+import { cutBlocks, takeItems } from './cut-blocks.js';
 import { listFields, peekItems } from './input/fields.js';
-import type { JobDraft } from './spec-builder.service.js';
+import type { JobDraft } from './build-spec.js';
 import type { SubmitOptions } from './submit-options.js';
 import type { InputBlocks } from './block-builder.js';
 
 /** The input of a job before it is stored. */
-interface OpenedInput {
+export interface OpenedInput {
   /** Reads the upload block by block. Undefined if the job has no new items to store, like a range or a resubmission. */
   readonly blocks: InputBlocks | undefined;
   /** The fields of the first items, if a command can use them. Undefined if there are no items. */
@@ -32,6 +32,16 @@ export class InputReaderService {
 
   /** @throws Fault with a 4xx status if the first items are invalid. */
   async open(draft: JobDraft, options: SubmitOptions): Promise<OpenedInput> {
+    const { sample } = draft.submission;
+    const { blocks, ...input } = await this.openAll(draft, options);
+    if (blocks === undefined && options.upload !== undefined)
+      throw new Fault('INPUT_UNEXPECTED', 'the part `input` was sent, but the job does not take uploaded items', {
+        field: 'input',
+      });
+    return { ...input, blocks: blocks && sample !== undefined ? takeItems(blocks, sample) : blocks };
+  }
+
+  private async openAll(draft: JobDraft, options: SubmitOptions): Promise<OpenedInput> {
     const { input: given } = draft.submission;
     const { input: kind } = draft.plan;
     const isText = given !== undefined && 'format' in given && given.format !== 'files';

@@ -9,7 +9,9 @@ import {
   type createJob,
   fitsAnySlot,
   getHostSlots,
+  isRemoteFor,
   limits,
+  optionsWith,
 } from '@das/contracts';
 import { type NodeId, getErrorMessage } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
@@ -90,11 +92,12 @@ export class LocalStarterService {
  * leader decides how the job ends if the node is lost.
  */
 export function canStartHere({ spec, items }: Create): boolean {
-  const { input, options, retry, command, workspace, contact } = spec;
-  if (options.placement !== undefined || retry !== undefined || command?.once === true) return false;
+  const { input, options, retry, command, contact } = spec;
+  if (retry !== undefined || command?.once === true) return false;
+  if (optionsWith.needsLeader.some((name) => options[name] !== undefined)) return false;
   if (!fitsAnySlot(options) || getHostSlots(options, contact) === 0) return false;
   // Another machine probably needs remote execution. It could return the part before the leader knows the job, which costs seconds.
-  if (workspace?.mayRunRemotely === true && workspace.ownNodes?.includes(contact) !== true) return false;
+  if (isRemoteFor(spec, contact)) return false;
   return input.kind === 'none' || (items === 1 && input.kind !== 'split');
 }
 

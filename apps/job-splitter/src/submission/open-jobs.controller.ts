@@ -10,7 +10,7 @@ import { JobLeasesService } from '../jobs/job-leases.service.js';
 import { Serves } from '../operations/serves.js';
 import { getCaller } from '../shared/caller.js';
 import { OpenJobsService, divideHint } from './input/open-jobs.service.js';
-import { readWorkspaceId } from './workspace/workspace-header.js';
+import { readKeyHash } from './job-key.js';
 
 /** The requests of a client whose job accepts items while it runs. */
 @Controller()
@@ -27,7 +27,7 @@ export class OpenJobsController {
       query,
       await readBytes(request, this.clock, limits.pageBytesMax, { hint: divideHint }),
       getCaller(request),
-      readWorkspaceId(request),
+      readKeyHash(request),
     );
   }
 

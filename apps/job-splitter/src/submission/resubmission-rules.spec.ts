@@ -2,7 +2,8 @@ import type { Functions } from '@das/contracts';
 import { createJobSpec } from '@das/store-core/testing/contract';
 import { catchFault } from '../testing/catch-fault.js';
 import { type EarlierJob, toResubmission } from './resubmission-rules.js';
-import { parseSubmission, planJob } from './submission.js';
+import { parseSubmission } from './parse-submission.js';
+import { planJob } from './plan-job.js';
 
 const create = (functions: Partial<Functions>) => createJobSpec({ functions });
 

@@ -3,7 +3,6 @@ import {
   type Functions,
   type JobSpec,
   type ResubmissionRequest,
-  type Series,
   type Submission,
   Fault,
   createOutdatedFailure,
@@ -71,8 +70,8 @@ export function checkUpToDate(record: JobWithCounts['record']): void {
   throw new Fault(code, message, { hint });
 }
 
-/** @throws Fault JOB_OUTDATED, JOB_UNFINISHED, RETRY_NO_INPUT or RETRY_NOTHING if the items of the job cannot run again. */
-export function checkEarlierJob({ record, counts, items }: EarlierJob, series?: Series): void {
+/** @throws Fault JOB_OUTDATED, JOB_UNFINISHED or RETRY_NO_INPUT if the items of the job cannot run again. */
+export function checkEarlierJob({ record, items }: EarlierJob): void {
   const { spec, state, sealed } = record;
   const { job, filename } = spec;
   if (items === 'failed') checkUpToDate(record);
@@ -82,9 +81,12 @@ export function checkEarlierJob({ record, counts, items }: EarlierJob, series?: 
     throw new Fault('RETRY_NO_INPUT', `job ${job} ended before all of its items were known`, {
       hint: `submit it again: das run ${filename}`,
     });
-  const hasLostFiles = series?.jobs.some((one) => one.job === job && one.unflushed !== undefined) === true;
-  if (items === 'failed' && state === 'succeeded' && !hasLostFiles && (counts?.failed ?? 0) === 0)
-    throw new Fault('RETRY_NOTHING', `all items of job ${job} have succeeded`, { hint: formatAllHint(job) });
+}
+
+/** @throws Fault RETRY_NOTHING if a resubmission would run no item. */
+export function checkHasWork({ record: { spec, state }, counts, items }: EarlierJob): void {
+  if (items === 'failed' && state === 'succeeded' && (counts?.failed ?? 0) === 0)
+    throw new Fault('RETRY_NOTHING', `all items of job ${spec.job} have succeeded`, { hint: formatAllHint(spec.job) });
 }
 
 /**

@@ -14,7 +14,7 @@ import {
 import { parseTypedValue } from '@das/input';
 import { StoreClient, readCode } from '@das/store-client';
 import { Injectable } from '@nestjs/common';
-import { checkResubmissionMode } from './workspace/job-modes.js';
+import { checkResubmissionKey } from './job-key.js';
 import { type Changes, mergeChanges } from './resubmission-rules.js';
 import type { SubmitOptions } from './submit-options.js';
 import { SubmitterService } from './submitter.service.js';
@@ -70,7 +70,7 @@ export class ResubmissionService {
     const { spec } = (await this.store.readJob(id)).record;
     const { job } = spec;
     // The options of the old job could cause another fault first, which would hide this reason.
-    checkResubmissionMode(spec, options.workspace);
+    checkResubmissionKey(spec, options.keyHash);
     const { items } = parseValid(resubmissionRequestSchema, value, 'the retry');
     // The parsed request is not used for the changes, because its defaults would replace the values of the old job.
     const { items: _, ...changes } = value as Changes & { items?: string };

@@ -10,15 +10,14 @@ import { RunningUploadsService } from './input/running-uploads.service.js';
 import { JobCreatorService } from './job-creator.service.js';
 import { EarlierResultsService } from './reuse/earlier-results.service.js';
 import { ReuserService } from './reuse/reuser.service.js';
-import { SeriesPlannerService } from './workspace/series/series-planner.service.js';
 import { JobVariablesService } from './job-variables.service.js';
 import { ResubmissionService, StoredSubmissionsService } from './resubmission.service.js';
 import { ScriptsService } from './code/scripts.service.js';
 import { InputReaderService } from './input-reader.service.js';
 import { InputStorerService } from './input-storer.service.js';
-import { OfferedSlotsService } from './offered-slots.service.js';
-import { SpecBuilderService } from './spec-builder.service.js';
-import { SubmissionValidatorService } from './submission-validator.service.js';
+import { NodeOffersService } from './nodes/node-offers.service.js';
+import { SandboxRules } from './sandbox-rules.js';
+import { ReferencesService } from './references.service.js';
 import { SubmitterService } from './submitter.service.js';
 import { WorkerPrewarmerService } from './worker-prewarmer.service.js';
 import { OpenJobsController } from './open-jobs.controller.js';
@@ -40,18 +39,17 @@ import { LocalStarterService } from './local-starter.service.js';
     JobVariablesService,
     OpenJobsService,
     SubmitterService,
-    SubmissionValidatorService,
-    SpecBuilderService,
-    OfferedSlotsService,
+    ReferencesService,
+    SandboxRules,
+    NodeOffersService,
     InputReaderService,
     InputStorerService,
     StoredSubmissionsService,
     ResubmissionService,
     EarlierResultsService,
     ReuserService,
-    SeriesPlannerService,
     WorkerPrewarmerService,
   ],
-  exports: [SubmitterService],
+  exports: [SubmitterService, SandboxRules, InputStorerService, EarlierResultsService],
 })
 export class SubmissionModule {}

@@ -1,7 +1,8 @@
 import type { Fault } from '@das/contracts';
 import { type Functions } from '@das/contracts';
 import type { CheckedSubmission } from './checked-submission.js';
-import { getDefaultBuckets, paramsBytesMax, parseSubmission, planJob } from './submission.js';
+import { paramsBytesMax, parseSubmission } from './parse-submission.js';
+import { getDefaultBuckets, planJob } from './plan-job.js';
 import { catchFault } from '../testing/catch-fault.js';
 
 const script = { code: { text: 'def map(item): return item' } };

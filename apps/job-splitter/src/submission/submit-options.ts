@@ -13,6 +13,6 @@ export interface SubmitOptions extends UploadedInput {
   readonly traceparent?: string | undefined;
   /** Idempotency-Key. The same submission with the same key returns the same job. */
   readonly key?: string | undefined;
-  /** Hash of the workspace key that the client has presented. With it, the job is a workspace job. */
-  readonly workspace?: string | undefined;
+  /** Hash of the key that the client has presented. With it, the job belongs to the extension. */
+  readonly keyHash?: string | undefined;
 }

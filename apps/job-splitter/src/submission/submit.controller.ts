@@ -20,12 +20,12 @@ import { MetricsService } from '../shared/metrics.service.js';
 import { prefersText, sendLines } from '../shared/streaming.js';
 import { CodeBundlesService } from './code/code-bundles.service.js';
 import { parseKey } from './idempotency-key.js';
-import { jsonBodyBytesMax } from './submission.js';
+import { jsonBodyBytesMax } from './parse-submission.js';
 import { ResubmissionService } from './resubmission.service.js';
 import type { SubmitOptions } from './submit-options.js';
 import { SubmitterService } from './submitter.service.js';
 import { RunningUploadsService } from './input/running-uploads.service.js';
-import { readWorkspaceId } from './workspace/workspace-header.js';
+import { readKeyHash } from './job-key.js';
 
 const ndjson = 'application/x-ndjson';
 
@@ -144,7 +144,7 @@ export class SubmitController {
     const caller = getCaller(request);
     const key = request.get('idempotency-key');
     if (key !== undefined) parseKey(key);
-    const options = { job, caller, traceparent, key, workspace: readWorkspaceId(request) };
+    const options = { job, caller, traceparent, key, keyHash: readKeyHash(request) };
     if (request.is('multipart/form-data') !== false) {
       const enter = () => this.bundles.limiter.enter(caller.user);
       const { submission, input, archive, release } = await readMultipart(request, enter, this.clock);

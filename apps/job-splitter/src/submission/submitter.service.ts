@@ -1,15 +1,27 @@
-import { Inject, Injectable } from '@nestjs/common';
-import { type JobRecord, type JobSpec, getMode, isTraceparent, jobIdSchema } from '@das/contracts';
-import type { JobId } from '@das/kernel';
-import { NEW_ID, beginJobTrace, withSpan } from '@das/platform';
+import { Inject, Injectable, Optional } from '@nestjs/common';
+import { type JobRecord, type JobSpec, isTraceparent, jobIdSchema, toExtensionAudit } from '@das/contracts';
+import type { JobId, NodeId } from '@das/kernel';
+import { NEW_ID, NODE_ID, beginJobTrace, withSpan } from '@das/platform';
 import type { Caller } from '../shared/caller.js';
 import { MetricsService } from '../shared/metrics.service.js';
+import { OwnersService } from '../shared/owners.service.js';
 import { Admission } from './admission.js';
+import { type JobDraft, buildSpec, countItems, createDraft } from './build-spec.js';
+import { CodeInspectorService } from './code/code-inspector.service.js';
+import { KeyedBody, parseKey } from './idempotency-key.js';
 import { InputReaderService } from './input-reader.service.js';
-import { InputStorerService } from './input-storer.service.js';
-import { SpecBuilderService } from './spec-builder.service.js';
-import { SubmissionValidatorService } from './submission-validator.service.js';
+import type { NewJob } from './job-creator.service.js';
+import { JobVariablesService } from './job-variables.service.js';
+import { NodeOffersService } from './nodes/node-offers.service.js';
+import { parseSubmission } from './parse-submission.js';
+import { permitSubmission } from './permit-submission.js';
+import { ReferencesService, listObjects } from './references.service.js';
+import { toResubmission } from './resubmission-rules.js';
+import { SandboxRules } from './sandbox-rules.js';
+import { SubmissionRules } from './submission-rules.js';
 import type { SubmitOptions } from './submit-options.js';
+import { WorkerPrewarmerService } from './worker-prewarmer.service.js';
+import { deriveWorkerKey } from './worker-sharing.js';
 
 /**
  * Accepts jobs and resubmissions from REST, NATS and gRPC. It validates the submission, builds the spec of the job, and stores the job with its
@@ -21,11 +33,17 @@ export class SubmitterService {
 
   constructor(
     @Inject(NEW_ID) private readonly createId: () => string,
-    private readonly validator: SubmissionValidatorService,
-    private readonly specBuilder: SpecBuilderService,
+    @Inject(NODE_ID) private readonly node: NodeId,
+    private readonly owners: OwnersService,
+    private readonly references: ReferencesService,
+    private readonly variables: JobVariablesService,
+    private readonly inspector: CodeInspectorService,
+    private readonly offers: NodeOffersService,
     private readonly inputReader: InputReaderService,
-    private readonly inputStorer: InputStorerService,
+    private readonly prewarmer: WorkerPrewarmerService,
     private readonly metrics: MetricsService,
+    private readonly sandbox: SandboxRules,
+    @Optional() private readonly extension?: SubmissionRules,
   ) {}
 
   /** Returns a new job ID: `j-` and ten random characters of `[a-z0-9]`. They contain about 50 random bits and are easy to read aloud. */
@@ -54,25 +72,55 @@ export class SubmitterService {
   }
 
   private async accept(value: unknown, options: SubmitOptions): Promise<JobRecord> {
-    const validated = await this.validator.validate(value, options);
-    // The spec takes two steps. The plan says how to read the input, and the first items say which fields a command can use.
-    const draft = await this.specBuilder.createDraft(validated, options);
-    await this.validator.checkCode(draft.submission, draft.inspected.code);
-    const input = await this.inputReader.open(draft, options);
-    const plan = { ...draft.plan, input: input.kind };
-    const job = await this.specBuilder.completeDraft({ ...draft, plan }, input.fields, options);
-    const record = await this.inputStorer.store(job, input.blocks, draft.submission, options);
-    const isNew = record.spec.job === options.job;
-    if (isNew) this.recordSubmission(record.spec, validated.submission.network === true, options.caller);
+    const { job, caller, archive, key, keyHash } = options;
+    const rules = keyHash === undefined ? this.sandbox : (this.extension ?? this.sandbox);
+    // 1. Parse.
+    const parsed = rules.validate(parseSubmission(value, archive !== undefined), keyHash);
+    // 2. Permit.
+    const permitted = await permitSubmission(parsed, caller, this.owners);
+    const offer = await this.offers.check(permitted);
+    const earlier = await this.references.resolve(permitted, options);
+    // 3. Resolve the code. No later step sees the values of the variables.
+    const { names, sealedEnv, digest } = await this.variables.seal(job, permitted);
+    const inspected = await this.inspector.inspect({ ...permitted, env: names }, archive, caller);
+    const draft = createDraft(inspected, earlier, offer);
+    const keyed =
+      key === undefined
+        ? undefined
+        : new KeyedBody(parseKey(key), rules.identify(draft.submission), digest, caller.user);
+    // 4. Read the first items. They say which fields a command can use.
+    const { kind, fields, blocks } = await this.inputReader.open(draft, options);
+    // 5. Build the spec.
+    const facts = { submission: inspected.withLanguage, caller, earlier };
+    const built = buildSpec({ ...draft, plan: { ...draft.plan, input: kind } }, fields, options, this.node);
+    const spec = rules.completeSpec({ ...built, sealedEnv }, facts);
+    // 6. Store. The nodes can start their workers while the items are still being uploaded or made.
+    const newJob = { ...this.toNewJob({ ...spec, workerKey: deriveWorkerKey(spec, digest) }, draft), keyed };
+    if (kind.kind === 'split' || options.upload !== undefined) this.prewarmer.announce(spec);
+    const record = await rules.store(newJob, blocks, facts);
+    if (record.spec.job === job) this.recordSubmission(record.spec, caller);
     return record;
   }
 
-  private recordSubmission(spec: JobSpec, asksForNetwork: boolean, caller: Caller): void {
+  /** @throws Fault REQUEST_INVALID if a resubmission does not fit its earlier job. */
+  private toNewJob(spec: JobSpec, { submission, inspected, earlier, plan }: JobDraft): NewJob {
+    const retry = earlier && toResubmission(earlier, spec, this.variables.haveEqualValues(earlier.record.spec, spec));
+    return {
+      spec: retry === undefined ? spec : { ...spec, retry },
+      codeText: inspected.code.bundle === undefined ? submission.code.text : '',
+      objects: [...listObjects(submission), ...inspected.objects],
+      items: earlier?.record.items ?? countItems(plan),
+    };
+  }
+
+  private recordSubmission(spec: JobSpec, caller: Caller): void {
     this.metrics.count('das_jobs_submitted_total');
-    const { job, code, retry, command } = spec;
+    const { job, code, retry, command, options } = spec;
     const action = command?.once === true ? 'command.run' : retry ? 'job.retry' : 'job.submit';
-    // A workspace job always has the network.
-    const access = getMode(spec) === 'sandbox' ? { network: asksForNetwork } : { network: true, workspace: true };
-    caller.audit({ action, object: job, detail: { code, ...access } });
+    caller.audit({
+      action,
+      object: job,
+      detail: { code, network: options.network === true, ...toExtensionAudit(spec) },
+    });
   }
 }

@@ -1,4 +1,4 @@
-import { type JobSpec, getMode, workersExpected } from '@das/contracts';
+import { type JobSpec, isSandboxed, workersExpected } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK } from '@das/platform';
@@ -10,7 +10,7 @@ const repeatMs = 60_000;
 /** Returns whether the job can use a worker that any node has started in advance. */
 function usesFreshWorkers(spec: JobSpec): boolean {
   const { venv, read, write, placement, gpus = 0 } = spec.options;
-  return getMode(spec) === 'sandbox' && gpus === 0 && (venv ?? read ?? write ?? placement) === undefined;
+  return isSandboxed(spec) && gpus === 0 && (venv ?? read ?? write ?? placement) === undefined;
 }
 
 /** Lets the nodes start workers while a job is split or uploaded, so that its first parts do not wait for them. */

@@ -1,6 +1,6 @@
 /* Decides which jobs may use the same workers (ADR 7). */
 import { createHash } from 'node:crypto';
-import { type JobSpec, type StoredOptions, createFieldFault, getMode } from '@das/contracts';
+import { type JobSpec, type MaybeExtended, createFieldFault, isSandboxed, listOptionsWithout } from '@das/contracts';
 
 /**
  * The fields that no worker gets at its start. All others are part of the key, so a field that is added later separates workers until
@@ -13,13 +13,7 @@ const fieldsOutsideKey: readonly (keyof JobSpec)[] = [
   'sealedEnv',
 ];
 
-/** The same for options. They decide when an item runs or what happens to its result, or they travel with each part. */
-const optionsOutsideKey: readonly (keyof StoredOptions)[] = [
-  ...(['name', 'origin', 'keep', 'sample', 'reuse', 'resume', 'context', 'metadata', 'objects', 'buckets'] as const),
-  ...(['retries', 'retryDelayMs', 'tolerate', 'halt', 'timeoutMs', 'deadlineMs'] as const),
-  ...(['placement', 'hosts', 'priority', 'concurrency', 'rate', 'speculativeAttempts', 'itemsPerPart'] as const),
-  'callerContext',
-];
+const optionsOutsideKey = listOptionsWithout('changesWorker');
 
 /**
  * Returns the worker key of a job, or undefined if the job does not share workers. `envDigest` is the keyed hash of the values of its
@@ -37,7 +31,7 @@ function listEntries(values: object, omitted: readonly string[]): [string, unkno
   return entries.sort(([one], [other]) => (one < other ? -1 : 1));
 }
 
-type SharingJob = Pick<JobSpec, 'input' | 'options'> & Parameters<typeof getMode>[0];
+type SharingJob = Pick<JobSpec, 'input' | 'options'> & MaybeExtended;
 
 /** @throws Fault REQUEST_INVALID if the job asks for shared workers, but needs its own. */
 export function checkSharing(job: SharingJob): void {
@@ -46,7 +40,7 @@ export function checkSharing(job: SharingJob): void {
     throw createFieldFault('shareWorkers', reason, { hint });
   };
   if (options.shareWorkers !== true) return;
-  if (getMode(job) !== 'sandbox')
+  if (!isSandboxed(job))
     refuse(
       'only jobs in a sandbox can share workers, because other workers have the environment of one submitter',
       'run the job in a sandbox, or submit it without this option',

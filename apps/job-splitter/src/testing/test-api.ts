@@ -1,4 +1,5 @@
 /// <reference types="jest" />
+import type { Type } from '@nestjs/common';
 import { type BodyOf, type TokenScope, nodeAttributes } from '@das/contracts';
 import { type NodeId, parseNodeId } from '@das/kernel';
 import { StoreEventLog, type MessageBus, type NatsMessageBus, TypedServiceBus, connectNats } from '@das/messaging';
@@ -56,9 +57,9 @@ const tickMs = 10;
  * Starts the API and the fakes before the tests of a file, and stops them afterwards. Use the returned object only in tests and hooks. Call
  * this function at the top of a `describe`.
  */
-export function testApi(nats: () => NatsAddress): TestApi {
+export function testApi(nats: () => NatsAddress, extensions: readonly Type[] = []): TestApi {
   const api = {} as TestApi;
-  beforeAll(() => startTestApi(nats(), {}, api));
+  beforeAll(() => startTestApi(nats(), {}, api, extensions));
   afterAll(() => api.close?.());
   return api;
 }
@@ -71,6 +72,7 @@ export async function startTestApi(
   nats: NatsAddress,
   env: Record<string, string> = {},
   api: { leader?: NodeId | undefined } = {},
+  extensions: readonly Type[] = [],
 ): Promise<TestApi> {
   const connection = await connectNats({ url: nats.url, token: nats.token, name: 'stand-ins' });
   const clock = new SystemClock();
@@ -96,7 +98,11 @@ export async function startTestApi(
     const settings = { DAS_NODE: 'node-1', DAS_NATS_URL: nats.url, DAS_NATS_TOKEN: nats.token, DAS_TOKEN: restToken };
     // The server has no accounts. With this connection, a node with a credential still treats the senders as verified.
     const transport = env['DAS_CREDENTIAL_FILE'] === undefined ? {} : { transport: { bus: connection } };
-    running = await startService(service, { ...settings, ...env }, { log, clock: apiClock, ...transport });
+    running = await startService(
+      { ...service, extensions },
+      { ...settings, ...env },
+      { log, clock: apiClock, ...transport },
+    );
     if (running.url === undefined) throw new Error('the API has no address');
     const { url } = running;
     const connect = (token: string) => request.agent(url).auth(token, { type: 'bearer' });

@@ -117,7 +117,7 @@ export function toJobRecord(row: RecordRow): JobRecord {
   }
 }
 
-/** Up to 0.4.0, a command in a workspace stored two retries that only a crash could use. As ordinary retries, they would repeat errors too. */
+/** Up to 0.4.0, a command outside a sandbox stored two retries that only a crash could use. As ordinary retries, they would repeat errors too. */
 function parseSpec(text: string): JobSpec {
   const { retriesOnlyCrashes, ...spec } = JSON.parse(text) as JobSpec & { readonly retriesOnlyCrashes?: boolean };
   return retriesOnlyCrashes === true ? { ...spec, options: { ...spec.options, retries: 0 } } : spec;

@@ -4,7 +4,7 @@ import {
   jobSpecSchema,
   jobStateSchema,
   knowsOptions,
-  listNeededOptions,
+  listNewOptions,
   softwareVersion,
 } from '@das/contracts';
 import type { JobEntity } from './job.entity.js';
@@ -50,6 +50,6 @@ export function toUnreadableRecord(row: Columns, reason: string): JobRecord {
  * schedule no job at all. The job waits for a newer leader.
  */
 export const hideIfTooNew = (record: JobRecord, row: Columns, newOptions: readonly string[] | undefined): JobRecord =>
-  knowsOptions({ newOptions }, listNeededOptions(record.spec))
+  knowsOptions({ newOptions }, listNewOptions(record.spec.options))
     ? record
     : toUnreadableRecord(row, 'the leader does not know its options');

@@ -96,3 +96,4 @@ export {
 } from './core/journal/recovery.js';
 export { readRecordedItems, takeOverJournals } from './finished-work.js';
 export { createReplayFault, decodeResults, encodeResults } from './recorded-results.js';
+export { type EarlierFacts, decideSearch, hasBegun, hasLeftovers, isConflictingJob } from './core/series-jobs.js';

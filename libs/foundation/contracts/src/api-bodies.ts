@@ -29,8 +29,7 @@ import { resourceLimitsSchema } from './values/resources.js';
 import { memberStateSchema } from './membership.js';
 import { defineNodeOperation } from './operation.js';
 import { waitingSchema } from './values/waiting.js';
-import { hostProgramsSchema, isUntrustedSchema, ownNodesSchema, staysLocalSchema } from './access/workspace.js';
-import { seriesSchema } from './access/series.js';
+import { extensionFields, extensionViewFields } from './access/extension.js';
 import { cgroupLimitsSchema, sandboxSchema, sandboxWarningSchema, weakSandboxesSchema } from './values/sandbox.js';
 import { annotationsSchema } from './values/annotations.js';
 
@@ -130,24 +129,13 @@ export const submissionSchema = z
       .describe('omitted if the script defines split(params) or only main(params)'),
     params: z.record(z.string(), z.unknown()).default({}),
     ...jobOptionsSchema.shape,
-    ownNodes: ownNodesSchema,
-    series: seriesSchema.optional(),
-    isUntrusted: isUntrustedSchema,
-    staysLocal: staysLocalSchema,
-    hostPrograms: hostProgramsSchema.optional(),
+    ...extensionFields,
     requiresMap: z.boolean().optional().describe('refuse a script without map, even if it defines main'),
     idempotencyScope: z
       .enum(['submission', 'input'])
       .optional()
       .describe(
         'what must be equal when an idempotency key is repeated. submission (default): everything; input: only the items, `params` and `context`, so the first job is returned although the code, the variables or the options have changed',
-      ),
-    workspaceName: z
-      .string()
-      .max(8_192)
-      .optional()
-      .describe(
-        'with an idempotency key: workspaces with the same name count as one, so the key can return the job of another one',
       ),
     envFrom: jobIdSchema.optional().describe('job from which the cluster copies the variables that are null in `env`'),
   })
@@ -166,10 +154,7 @@ export const jobViewSchema = z.object({
   name: z.string(),
   owner: z.string().optional().describe('user who submitted the job'),
   folder: z.string().optional().describe('folder of the client to which the job belongs; from `origin.folder`'),
-  workspace: digestSchema
-    .optional()
-    .describe('ID of the workspace, if the job runs in the environment of its submitter; omitted for a sandbox job'),
-  staysLocal: staysLocalSchema,
+  ...extensionViewFields,
   retryOf: jobIdSchema.optional().describe('ended job that this job continues'),
   reused: z
     .object({ of: z.string().describe('the earlier job'), items: z.int() })
@@ -238,7 +223,7 @@ export const jobViewSchema = z.object({
   sandboxes: weakSandboxesSchema,
   nodeStatistics: nodeStatisticsSchema
     .optional()
-    .describe('for a job with a workspace or with `hosts`: what each machine has done; omitted in lists'),
+    .describe('for a job outside a sandbox or with `hosts`: what each machine has done; omitted in lists'),
 });
 export type JobView = z.infer<typeof jobViewSchema>;
 

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { digestSchema } from './values/ids.js';
-import { defineOption } from './values/option.js';
+import { defineField } from './values/option.js';
 import { valueRulesSchema } from './parallel/placeholders.js';
 
 /**
@@ -21,7 +21,7 @@ const lineFormatSchema = z.enum(['text', 'json']);
 
 /** The options of a command with items. A resubmission keeps them, even if it replaces the command. */
 export const commandOptionsSchema = z.strictObject({
-  perItem: defineOption(z.boolean(), {
+  perItem: defineField(z.boolean(), {
     flag: '--per-item',
     unit: 'switch',
     group: 'code',
@@ -29,7 +29,7 @@ export const commandOptionsSchema = z.strictObject({
     fallback: 'if the command has a placeholder such as {}',
     needs: 'command',
   }),
-  items: defineOption(lineFormatSchema, {
+  items: defineField(lineFormatSchema, {
     flag: '--set item-format',
     unit: 'text',
     placeholder: 'format',
@@ -38,7 +38,7 @@ export const commandOptionsSchema = z.strictObject({
     fallback: 'text',
     needs: 'lines',
   }),
-  results: defineOption(lineFormatSchema, {
+  results: defineField(lineFormatSchema, {
     flag: '--set output-format',
     unit: 'text',
     placeholder: 'format',

@@ -4,7 +4,7 @@ import { hostsSchema } from './values/hosts.js';
 import { digestSchema, jobIdSchema } from './values/ids.js';
 import { jobDefaults } from './values/job-defaults.js';
 import { limits } from './values/limits.js';
-import { defineOption } from './values/option.js';
+import { type JobOption, defineOption } from './values/option.js';
 import { haltPattern } from './values/option-text.js';
 import { originSchema } from './origin.js';
 import { resourceLimitsSchema } from './values/resources.js';
@@ -34,10 +34,11 @@ const shareSchema = z
 
 /**
  * The options of a job. A submission contains these fields, and the job stores them in `options`. To add an option, declare it here and use
- * `spec.options` where it takes effect. The command line, the page, resubmissions and docs/reference/options.md follow from the declaration.
+ * `spec.options` where it takes effect. The command line, the page, the clients, resubmissions and the reference follow from the declaration.
  */
 export const jobOptionsSchema = z.strictObject({
   name: defineOption(z.string().min(1).max(200), {
+    traits: ['ofPool', 'ofPoolJob'],
     flag: '--name',
     unit: 'text',
     placeholder: 'name',
@@ -46,6 +47,7 @@ export const jobOptionsSchema = z.strictObject({
     fallback: 'the name of the script or program',
   }),
   venv: defineOption(venvSchema, {
+    traits: ['changesWorker', 'changesResult'],
     flag: '--set venv',
     unit: 'text',
     placeholder: 'dir',
@@ -55,6 +57,7 @@ export const jobOptionsSchema = z.strictObject({
     needs: 'python',
   }),
   python: defineOption(pythonSchema, {
+    traits: ['changesWorker', 'changesResult'],
     flag: '--set python',
     unit: 'text',
     placeholder: 'version',
@@ -64,6 +67,7 @@ export const jobOptionsSchema = z.strictObject({
     needs: 'python',
   }),
   network: defineOption(z.boolean(), {
+    traits: ['changesWorker', 'ofPool'],
     flag: '--network',
     unit: 'switch',
     group: 'common',
@@ -71,6 +75,7 @@ export const jobOptionsSchema = z.strictObject({
     fallback: 'only jobs outside a sandbox have the network',
   }),
   env: defineOption(variablesSchema, {
+    traits: ['changesWorker', 'changesResult'],
     flag: '--env',
     unit: 'variables',
     group: 'code',
@@ -78,6 +83,7 @@ export const jobOptionsSchema = z.strictObject({
     fallback: 'outside a sandbox, the variables of your shell',
   }),
   read: defineOption(nodePathsSchema, {
+    traits: ['changesWorker', 'ofPool'],
     flag: '--read',
     unit: 'paths',
     group: 'code',
@@ -85,6 +91,7 @@ export const jobOptionsSchema = z.strictObject({
     fallback: 'none; outside a sandbox, all that you may read',
   }),
   write: defineOption(nodePathsSchema, {
+    traits: ['changesWorker', 'ofPool'],
     flag: '--write',
     unit: 'paths',
     group: 'code',
@@ -92,6 +99,7 @@ export const jobOptionsSchema = z.strictObject({
     fallback: 'none; in other jobs, all that you may write',
   }),
   outputFiles: defineOption(z.boolean(), {
+    traits: ['changesWorker', 'changesResult'],
     flag: '--output-dir',
     unit: 'switch',
     placeholder: 'dir',
@@ -100,6 +108,7 @@ export const jobOptionsSchema = z.strictObject({
     fallback: 'they are discarded',
   }),
   strictJson: defineOption(z.boolean(), {
+    traits: ['changesWorker', 'changesResult'],
     flag: '--set strict-json',
     unit: 'switch',
     group: 'results',
@@ -108,6 +117,7 @@ export const jobOptionsSchema = z.strictObject({
     needs: 'script',
   }),
   shareWorkers: defineOption(z.boolean(), {
+    traits: ['changesWorker'],
     flag: '--set share-workers',
     unit: 'switch',
     group: 'code',
@@ -116,6 +126,7 @@ export const jobOptionsSchema = z.strictObject({
     needs: 'script',
   }),
   resume: defineOption(z.boolean(), {
+    traits: [],
     flag: '--resume',
     unit: 'switch',
     group: 'results',
@@ -124,6 +135,7 @@ export const jobOptionsSchema = z.strictObject({
     needs: 'items',
   }),
   retries: defineOption(z.int().min(0).max(100), {
+    traits: ['ofPoolJob'],
     flag: '--set retries',
     unit: 'count',
     group: 'failures',
@@ -132,6 +144,7 @@ export const jobOptionsSchema = z.strictObject({
     needs: 'repeatable',
   }),
   retryDelayMs: defineOption(z.int().min(0).max(limits.retryDelayMsMax), {
+    traits: ['ofPool', 'ofPoolJob'],
     flag: '--set retry-delay',
     unit: 'duration',
     group: 'failures',
@@ -140,6 +153,7 @@ export const jobOptionsSchema = z.strictObject({
     needs: 'repeatable',
   }),
   tolerate: defineOption(z.union([z.int().min(0), shareSchema]), {
+    traits: ['ofPoolJob'],
     flag: '--tolerate',
     unit: 'share',
     group: 'failures',
@@ -148,6 +162,7 @@ export const jobOptionsSchema = z.strictObject({
     needs: 'items',
   }),
   halt: defineOption(z.string().regex(haltPattern, 'expected a text like "now", "soon,fail=3" or "now,fail=10%"'), {
+    traits: ['ofPoolJob'],
     flag: '--halt',
     unit: 'halt',
     group: 'failures',
@@ -156,6 +171,7 @@ export const jobOptionsSchema = z.strictObject({
     needs: 'items',
   }),
   timeoutMs: defineOption(z.int().min(100).max(limits.timeoutMsMax), {
+    traits: ['ofPool', 'ofPoolJob'],
     flag: '--set progress-timeout',
     unit: 'duration',
     group: 'failures',
@@ -163,6 +179,7 @@ export const jobOptionsSchema = z.strictObject({
     fallback: 'none',
   }),
   deadlineMs: defineOption(z.int().min(1_000).max(limits.deadlineMsMax), {
+    traits: ['ofPoolJob'],
     flag: '--deadline',
     unit: 'duration',
     group: 'failures',
@@ -170,55 +187,72 @@ export const jobOptionsSchema = z.strictObject({
     fallback: 'none',
   }),
   ...schedulingOptions,
-  limits: resourceLimitsSchema.optional(),
+  limits: defineOption(resourceLimitsSchema, { traits: ['changesWorker', 'ofPool'] }),
   // The following options have no flag.
-  hosts: hostsSchema.optional(),
-  context: z
-    .record(z.string(), z.unknown())
-    .optional()
-    .describe(
-      'a small JSON object that a script reads as `das.context`. Unlike `params`, it travels with each part, so jobs with different values can share workers',
-    ),
-  callerContext: z
-    .record(z.string(), z.unknown())
-    .optional()
-    .describe(
-      'a small JSON object that describes the caller, such as its tenant. A script reads it as `das.context.callerContext`. Unlike `context`, a repeated submission need not have the same',
-    ),
-  surroundings: surroundingsSchema.optional(),
-  metadata: z
-    .record(z.string(), z.unknown())
-    .optional()
-    .describe(
-      'a small JSON object that describes the job for its submitter, such as the ID of an upload. The job shows it, a retry inherits it, and the script does not get it',
-    ),
-  reuse: jobIdSchema
-    .optional()
-    .describe(
+  hosts: defineOption(hostsSchema, { traits: [] }),
+  context: defineOption(
+    z
+      .record(z.string(), z.unknown())
+      .describe(
+        'a small JSON object that a script reads as `das.context`. Unlike `params`, it travels with each part, so jobs with different values can share workers',
+      ),
+    { traits: ['changesResult'] },
+  ),
+  callerContext: defineOption(
+    z
+      .record(z.string(), z.unknown())
+      .describe(
+        'a small JSON object that describes the caller, such as its tenant. A script reads it as `das.context.callerContext`. Unlike `context`, a repeated submission need not have the same',
+      ),
+    { traits: ['changesResult'] },
+  ),
+  surroundings: defineOption(surroundingsSchema, { traits: ['changesWorker', 'changesResult'] }),
+  metadata: defineOption(
+    z
+      .record(z.string(), z.unknown())
+      .describe(
+        'a small JSON object that describes the job for its submitter, such as the ID of an upload. The job shows it, a retry inherits it, and the script does not get it',
+      ),
+    { traits: ['ofPoolJob'] },
+  ),
+  reuse: defineOption(
+    jobIdSchema.describe(
       'keep the results of equal items from this earlier job. If it differs, the submission is refused; with `resume`, all items run instead',
     ),
-  sample: z
-    .int()
-    .min(1)
-    .max(limits.sampleMax)
-    .optional()
-    .describe(
-      'run only this number of items, to try the script; lists omit such a job, and it is deleted after an hour',
-    ),
-  keep: z
-    .boolean()
-    .optional()
-    .describe(
-      'if false, the job is deleted with its items, results and objects once it has ended and nobody has followed it for a minute; of a job with a log or with rejected results, the log, the counts and the failures stay',
-    ),
-  objects: z
-    .array(digestSchema)
-    .max(limits.objectsPerSubmissionMax)
-    .optional()
-    .describe('objects that the script opens with `das.object`; they are kept as long as the job'),
-  origin: originSchema.optional(),
-});
+    { traits: [] },
+  ),
+  sample: defineOption(
+    z
+      .int()
+      .min(1)
+      .max(limits.sampleMax)
+      .describe(
+        'run only this number of items, to try the script; lists omit such a job, and it is deleted after an hour',
+      ),
+    { traits: [] },
+  ),
+  keep: defineOption(
+    z
+      .boolean()
+      .describe(
+        'if false, the job is deleted with its items, results and objects once it has ended and nobody has followed it for a minute; of a job with a log or with rejected results, the log, the counts and the failures stay',
+      ),
+    { traits: [] },
+  ),
+  objects: defineOption(
+    z
+      .array(digestSchema)
+      .max(limits.objectsPerSubmissionMax)
+      .describe('objects that the script opens with `das.object`; they are kept as long as the job'),
+    { traits: ['changesResult'] },
+  ),
+  origin: defineOption(originSchema, { traits: [] }),
+} satisfies Record<string, JobOption>);
 export type JobOptions = z.infer<typeof jobOptionsSchema>;
+
+/** Returns the names of the options that lack a trait. An unknown option is not among them, so it is treated with caution. */
+export const listOptionsWithout = (trait: JobOption['traits'][number]): string[] =>
+  Object.entries(jobOptionsSchema.shape).flatMap(([name, { traits }]) => (traits.includes(trait) ? [] : name));
 
 /** The options of a stored job: the options of its submission, completed with {@link jobDefaults}. */
 export const storedOptionsSchema = jobOptionsSchema.required({

@@ -9,7 +9,7 @@ import { limits } from './values/limits.js';
 import { repeatCauseSchema, repeatCountsSchema } from './values/repeats.js';
 import { rangesSchema } from './values/ranges.js';
 import { weakSandboxesSchema } from './values/sandbox.js';
-import { workspaceSchema } from './access/workspace.js';
+import { extensionSpecFields } from './access/extension.js';
 import { annotationsSchema } from './values/annotations.js';
 
 /** States of a job. Diagram: docs/internals/architecture.md#jobs. */
@@ -188,7 +188,7 @@ export const jobSpecSchema = z.object({
     .optional()
     .describe('JSON text of `params`, if it contains numbers that JavaScript cannot represent exactly'),
   options: storedOptionsSchema,
-  workspace: workspaceSchema.optional(),
+  ...extensionSpecFields,
   isRestored: z
     .boolean()
     .optional()

@@ -34,7 +34,7 @@ export type PackPlace = z.infer<typeof packPlaceSchema>;
 /** The longest path that Linux accepts. */
 const pathCharsMax = 4_095;
 
-/** An item that is a file. Its content is an object, stays in the workspace, or if it is small, is in a pack or included as text or base64. */
+/** An item that is a file. Its content is an object, stays with the submitter, or if it is small, is in a pack or included as text or base64. */
 export const fileItemSchema = z
   .strictObject({
     name: fileNameSchema.describe('path of the file, as the script sees it'),
@@ -56,7 +56,7 @@ export const fileItemSchema = z
       .max(pathCharsMax)
       .regex(/^[^\0]+$/, 'expected a path')
       .optional()
-      .describe('only for a job with a workspace: the path as the submitter has typed it'),
+      .describe('only outside a sandbox: the path as the submitter has typed it'),
     stamp: z
       .string()
       .max(100)

@@ -71,13 +71,6 @@ export { type BinRange, type Cell, createBinnedTimeline, divideTime, findInside 
 export * from './rules/admission.js';
 export type { ClaimVerdict, StoredClaim } from './ports/claims.js';
 export * from './rules/token-rules.js';
-export {
-  type EarlierFacts,
-  decideSearch,
-  hasBegun,
-  hasLeftovers,
-  isConflictingJob,
-} from './core/series/series-jobs.js';
 export { type ItemMatch, NumberMatch, SeriesMatch } from './core/series/series-match.js';
 export { type StoredReport, addInstanceReport, deriveInstanceStates } from './core/instances.js';
 export { type Increment, MetricTotals, type StoredTotals } from './core/metric-totals.js';

@@ -1,3 +1,4 @@
+import { optionsWith } from '@das/contracts';
 import type { Connection } from '../connection.js';
 import { checkJsonOptions, readItems } from '../items.js';
 import type { Job } from '../job.js';
@@ -11,21 +12,7 @@ import { captureContext } from './job-values.js';
 import { storeObject } from './objects.js';
 
 /** These options are no part of the worker key. With any other, a job could not use the workers of its pool. */
-const optionNames: Readonly<Record<keyof PoolSubmitOptions, true>> = {
-  name: true,
-  idempotencyKey: true,
-  metadata: true,
-  tolerate: true,
-  halt: true,
-  retries: true,
-  retryDelayMs: true,
-  timeoutMs: true,
-  deadlineMs: true,
-  priority: true,
-  concurrency: true,
-  rate: true,
-  signal: true,
-};
+const optionNames: readonly string[] = [...optionsWith.ofPoolJob, 'idempotencyKey', 'signal'];
 
 /**
  * A deployment changes the code and the variables, but a repeated key must still find its job. The context names the pool and the
@@ -104,9 +91,9 @@ export function checkSubmission(name: unknown, items: unknown, options: PoolSubm
     throw new TypeError('the items are a string, so each character would be an item; for a single item, pass [text]');
   checkKey(options.idempotencyKey);
   checkJsonOptions(options);
-  const unknown = Object.keys(options).find((name) => !Object.hasOwn(optionNames, name));
+  const unknown = Object.keys(options).find((name) => !optionNames.includes(name));
   if (unknown !== undefined)
     throw new TypeError(
-      `submit has no option ${unknown}; it takes ${Object.keys(optionNames).join(', ')}. Options for the workers, such as env and limits, belong to the pool`,
+      `submit has no option ${unknown}; it takes ${optionNames.join(', ')}. Options for the workers, such as env and limits, belong to the pool`,
     );
 }

@@ -104,7 +104,7 @@ export class Client {
     };
     this.#request(
       'appendBlock',
-      { ...open, block: { ...next.head, no: next.head.from }, startOn, workspace: spec.workspace?.id },
+      { ...open, block: { ...next.head, no: next.head.from }, startOn, keyHash: spec.workspace?.id },
       onReply,
       next.raw,
     );

@@ -5,7 +5,7 @@ import {
   type OutputFile,
   fileBuckets,
   findFileRowStart,
-  getMode,
+  isSandboxed,
   limits,
   outputFileSchema,
   readOutput,
@@ -90,10 +90,9 @@ export class JobFilesService {
     const { spec } = (await this.store.readJob(job)).record;
     throw new Fault('NOT_FOUND', `${whose} has no file ${JSON.stringify(path.slice(0, 200))}`, {
       field: 'path',
-      hint:
-        getMode(spec) === 'workspace'
-          ? 'this is a workspace job, so no file is collected; its files are where its items wrote them'
-          : 'GET /v1/jobs/{id}/files lists the files; the job must have been submitted with "outputFiles": true',
+      hint: !isSandboxed(spec)
+        ? 'this job ran outside a sandbox, so no file is collected; its files are where its items wrote them'
+        : 'GET /v1/jobs/{id}/files lists the files; the job must have been submitted with "outputFiles": true',
     });
   }
 

@@ -6,7 +6,7 @@ import { FakeClock, flushPromises } from '@das/testing';
 import { apiLimits } from '../../shared/config.js';
 import { ScriptsService } from './scripts.service.js';
 import { type CheckedSubmission } from '../checked-submission.js';
-import { planJob } from '../submission.js';
+import { planJob } from '../plan-job.js';
 
 const functions = { split: false, map: true, combine: false, reduce: false, gather: false, main: false };
 const submission = (language: 'python' | 'javascript' = 'python'): CheckedSubmission => ({

@@ -2,7 +2,6 @@ import { Fault, type FileItem, fileItemSchema, findFileObject, limits, parseVali
 import { type InputFile, type InputSummary, peek } from '@das/input';
 import type { Clock } from '@das/kernel';
 import { type ObjectClient, createObjectNotFoundFault } from '@das/objects';
-import { type ModalSubmission, checkFileMode } from '../workspace/job-modes.js';
 import { type Block, BlockBuilder } from '../block-builder.js';
 import { createArchiveFault, isTar, readTarItems, tarHeadBytes } from './tar-files.js';
 
@@ -19,7 +18,10 @@ const newline = 0x0a;
 export async function* cutFiles(
   files: AsyncIterable<readonly FileItem[]> | Iterable<readonly FileItem[]>,
   objects: ObjectClient,
-  { sample = Infinity, workspace }: Pick<ModalSubmission, 'sample' | 'workspace'> = {},
+  {
+    sample = Infinity,
+    takesPaths = false,
+  }: { readonly sample?: number | undefined; readonly takesPaths?: boolean } = {},
 ): AsyncIterable<readonly Block[]> {
   const builder = new BlockBuilder();
   const waiting: Array<readonly string[]> = [];
@@ -28,7 +30,7 @@ export async function* cutFiles(
     return own.size === 0 ? block : { ...block, objects: [...own] };
   };
   for await (const batch of files) {
-    for (const item of batch) checkFileMode(item, workspace);
+    for (const item of batch) checkFileForm(item, takesPaths);
     for (const item of await withSizes(batch, objects)) {
       waiting.push(listObjects([item]));
       const complete = builder.add(Buffer.from(JSON.stringify(item)));
@@ -38,6 +40,24 @@ export async function* cutFiles(
     if (builder.items >= sample) break;
   }
   yield builder.flush().map(withObjects);
+}
+
+/** @throws Fault REQUEST_INVALID unless the file is a path outside a sandbox, or has its content in a sandbox job. */
+export function checkFileForm({ name, path }: Pick<FileItem, 'name' | 'path'>, takesPaths: boolean): void {
+  if (takesPaths && path === undefined)
+    throw new Fault(
+      'REQUEST_INVALID',
+      `${name}: outside a sandbox, a job takes the paths of its files, not their content`,
+      {
+        field: 'input',
+        hint: 'send each file as {"name", "bytes", "path"}, or use --sandbox',
+      },
+    );
+  if (!takesPaths && path !== undefined)
+    throw new Fault('REQUEST_INVALID', `${name}: a sandbox job takes the content of its files, not their paths`, {
+      field: 'input',
+      hint: 'store the content as an object, or send a tar archive of the files',
+    });
 }
 
 /** Returns the objects that hold the content of some files. */
@@ -79,7 +99,7 @@ export async function* readFileItems(
   summary: InputSummary,
   objects: ObjectClient,
   clock: Clock,
-  workspace?: ModalSubmission['workspace'],
+  takesPaths = false,
 ): AsyncGenerator<readonly FileItem[], void> {
   let batch: FileItem[] = [];
   let line = 0;
@@ -88,7 +108,7 @@ export async function* readFileItems(
     const peeked = await peek(bytes, { bytesMax: tarHeadBytes });
     if (isTar(peeked.head)) {
       // Reading the archive stores its files, so the check comes first.
-      checkFileMode({ name }, workspace);
+      checkFileForm({ name }, takesPaths);
       yield* readTarItems(peeked.bytes, objects, clock);
       continue;
     }

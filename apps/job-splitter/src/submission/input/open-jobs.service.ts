@@ -8,7 +8,7 @@ import { UserObjects } from '../../objects/user-objects.js';
 import type { Caller } from '../../shared/caller.js';
 import { apiLimits } from '../../shared/config.js';
 import { OwnersService } from '../../shared/owners.service.js';
-import { createAppendKeyFault } from '../workspace/job-modes.js';
+import { createAppendKeyFault } from '../job-key.js';
 import { sha256Hex } from '../code/scripts.service.js';
 import { BlockCutter, itemsMax } from './blocks.js';
 import { LocalStarterService } from '../local-starter.service.js';
@@ -36,15 +36,15 @@ export class OpenJobsService {
   ) {}
 
   /**
-   * Stores the lines of `body` as one block, so a request adds all of its items or none. `workspace` is the hash of the presented key.
-   * @throws Fault ITEMS_CONFLICT, JOB_CLOSED, JOB_NOT_FOUND, OBJECT_NOT_FOUND, PAYLOAD_TOO_LARGE, SCOPE_MISSING, WORKSPACE_KEY_MISSING;
-   * the faults of {@link BlockCutter} and of the store.
+   * Stores the lines of `body` as one block, so a request adds all of its items or none. `keyHash` is the hash of the presented key.
+   * @throws Fault ITEMS_CONFLICT, JOB_CLOSED, JOB_NOT_FOUND, OBJECT_NOT_FOUND, PAYLOAD_TOO_LARGE, SCOPE_MISSING;
+   * the faults of {@link createAppendKeyFault}, of {@link BlockCutter} and of the store.
    */
   async add(
     { job: id, from, objects }: RequestOf<typeof api.addItems>,
     body: Uint8Array,
     caller: Caller,
-    workspace?: string,
+    keyHash?: string,
   ): Promise<Total> {
     const job = await this.store.resolve(id);
     // An item can be code, such as a call of the Python client. It runs with the variables and folders of the job.
@@ -56,14 +56,14 @@ export class OpenJobsService {
       throw createBodyTooLargeFault('the text of the items', limits.pageBytesMax, { hint: divideHint });
     const block = { no: from, from, to: from + texts.length, digest: sha256Hex(lines) };
     const store = async (startOn?: NodeId) => {
-      const request = { job, generation: 1, block, objects, isOpen: true, workspace, startOn };
+      const request = { job, generation: 1, block, objects, isOpen: true, keyHash, startOn };
       return (await this.store.ask(appendBlock, request, lines)).body;
     };
     const { outcome, items = 0 } = await this.store.retry(apiLimits.storeTimeoutMs, () =>
       texts.length === 1 ? this.starter.startHere({ warmFor: job }, lines, store) : store(),
     );
     if (outcome === 'stored' || outcome === 'same') return { items };
-    if (outcome === 'otherWorkspace') throw createAppendKeyFault(job);
+    if (outcome === 'otherKey') throw createAppendKeyFault(job);
     if (outcome !== 'different') throw createClosedFault(job);
     const reason = from > items ? 'earlier items are missing' : 'other items have these numbers';
     throw new Fault('ITEMS_CONFLICT', `job ${job} cannot add items from ${from} on: ${reason}`, {

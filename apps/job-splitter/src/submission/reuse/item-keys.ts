@@ -11,7 +11,7 @@ export type ItemKeys = (text: string, item: number) => string[];
 /** A longer key is replaced by its digest. Hashing all of them would take seconds for a million items. */
 const keyCharsMax = 80;
 
-const shorten = (key: string): string =>
+export const shorten = (key: string): string =>
   key.length <= keyCharsMax ? key : `#${createHash('sha256').update(key).digest().toString('latin1', 0, 16)}`;
 
 /** Removes the time and the place of a file. A file in a pack equals the same file as an object. */
@@ -21,7 +21,7 @@ function normalizeFile(text: string): string {
 }
 
 /** Normalizes an item that is a file, and sorts the fields of an object. */
-function normalizeItem(spec: JobSpec, item: string): string {
+export function normalizeItem(spec: JobSpec, item: string): string {
   if (hasFiles(spec)) return normalizeFile(item);
   const members = item.startsWith('{') ? listMembers(item) : undefined;
   if (members === undefined) return item;
@@ -40,29 +40,4 @@ export function usesPosition({ command, commandText = '' }: JobSpec, codeText: s
 export function createSandboxKeys(spec: JobSpec, codeText: string): ItemKeys {
   const isNumbered = usesPosition(spec, codeText);
   return (text, item) => [shorten(`${isNumbered ? item : ''} ${normalizeItem(spec, text)}`)];
-}
-
-/** `find` and globs spell the same file with and without `./`. A command that is not safe to repeat must not get both. */
-const toCommandKey = (json: string): string =>
-  shorten(json.includes('"./') ? json.replaceAll(/(?<=^"|[[,:]")(?:\.\/)+(?![/"])/g, '') : json);
-
-/** For a job of a series. A command gets only texts, and can have changed its file. So neither the type nor the state of the file counts. */
-export function createSeriesKeys(spec: JobSpec): ItemKeys {
-  const { perLine, blocks } = spec.command?.values ?? {};
-  if (spec.command === undefined || blocks !== undefined) return (text) => [shorten(normalizeItem(spec, text))];
-  if (hasFiles(spec)) return (text) => [toCommandKey(JSON.stringify((JSON.parse(text) as FileItem).path))];
-  if (typeof perLine === 'number')
-    return (text) =>
-      splitGroup(text, perLine).map((line) => toCommandKey(JSON.stringify(perLine === 1 ? line[0] : line)));
-  return (text) => {
-    if (text.startsWith('"')) return [toCommandKey(text.includes('\\') ? JSON.stringify(JSON.parse(text)) : text)];
-    return [toCommandKey(/^[[{]/.test(text) ? normalizeItem(spec, text) : `"${text}"`)];
-  };
-}
-
-/** Returns the values of each line of a group. */
-export function splitGroup(text: string, perLine: number): unknown[][] {
-  const values = [JSON.parse(text) as unknown].flat();
-  const lines = Math.max(1, Math.ceil(values.length / perLine));
-  return Array.from({ length: lines }, (_, at) => values.slice(at * perLine, (at + 1) * perLine));
 }

@@ -3,9 +3,9 @@ import {
   type JobRecord,
   type JobSpec,
   type Range,
-  type StoredOptions,
   type Fault,
-  getMode,
+  isSandboxed,
+  listOptionsWithout,
   optionFields,
   createFieldFault,
 } from '@das/contracts';
@@ -27,13 +27,7 @@ export function createReuseFault(
   return createFieldFault(field, reason, { hint });
 }
 
-/** Options that do not change the result of an item. Every other option must be equal, also one that is added later. */
-const ignoredOptions: readonly (keyof StoredOptions)[] = [
-  ...(['name', 'reuse', 'sample', 'origin', 'network', 'read', 'write', 'limits', 'timeoutMs', 'deadlineMs'] as const),
-  ...(['retries', 'retryDelayMs', 'tolerate', 'halt', 'placement', 'priority', 'concurrency', 'itemsPerPart'] as const),
-  ...(['cpus', 'gpus', 'itemsPerSlot', 'rate', 'speculativeAttempts', 'resume', 'hosts', 'shareWorkers'] as const),
-  'metadata',
-];
+const ignoredOptions = listOptionsWithout('changesResult');
 
 const pickCode = ({ language, code, bundle, filename, commandText, command }: JobSpec) => [
   [language, code, bundle && filename, commandText],
@@ -42,20 +36,20 @@ const pickCode = ({ language, code, bundle, filename, commandText, command }: Jo
 
 /** Returns whether two jobs run the same code with the same included files, and in the same mode. */
 export const hasSameCode = (one: JobSpec, other: JobSpec): boolean =>
-  getMode(one) === getMode(other) && isDeepStrictEqual(pickCode(one), pickCode(other));
+  isSandboxed(one) === isSandboxed(other) && isDeepStrictEqual(pickCode(one), pickCode(other));
 
 export const hasFiles = ({ input }: JobSpec): boolean => input.kind === 'blocks' && input.files === true;
 
 /** Returns the values that determine the result of an item, by the names that a user knows. */
 function listCauses(spec: JobSpec): Record<string, unknown> {
   const { options, command, params, exactParams } = spec;
-  const relevant = Object.entries(options).filter(([name]) => !ignoredOptions.includes(name as keyof StoredOptions));
+  const relevant = Object.entries(options).filter(([name]) => !ignoredOptions.includes(name));
   const toFlag = (name: string): string =>
     name === 'surroundings'
       ? 'the time zone, the locale or NODE_ENV'
       : (optionFields.find(({ path }) => path === name)?.flag ?? name);
   return {
-    '--sandbox': getMode(spec) === 'sandbox',
+    '--sandbox': isSandboxed(spec),
     'the code or the included files': pickCode(spec),
     'the parameters': exactParams ?? { ...params },
     'the kind of items': hasFiles(spec),
@@ -93,8 +87,7 @@ export function findObstacle({ spec: old, sealed }: JobRecord, spec: JobSpec): s
 export function listReuseNotes(...specs: readonly JobSpec[]): string[] {
   const readsOutside = specs.some(
     (spec) =>
-      getMode(spec) === 'sandbox' &&
-      (spec.options.network === true || (spec.options.read ?? spec.options.write) !== undefined),
+      isSandboxed(spec) && (spec.options.network === true || (spec.options.read ?? spec.options.write) !== undefined),
   );
   return readsOutside ? ['results are reused, although data outside of the job was not compared'] : [];
 }

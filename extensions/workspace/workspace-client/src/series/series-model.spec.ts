@@ -10,8 +10,11 @@ import {
   selectHistoryJobs,
   selectConflictingJobs,
   compareEnvironments,
+  type EarlierFacts,
+  decideSearch,
+  isConflictingJob,
 } from '@das/local-workspaces';
-import { type EarlierFacts, SeriesMatch, decideSearch, isConflictingJob } from '@das/store-core';
+import { SeriesMatch } from '@das/store-core';
 import * as fc from 'fast-check';
 import { findInterruptions } from './interruptions.js';
 

@@ -56,7 +56,7 @@ export const seriesSchema = z
       .describe('the numbers in a job log of another program; `resume` then skips these items and no others'),
   })
   .describe(
-    'for a job with a workspace: with `resume` and in a retry, the newest job that contains an item decides whether it is done. The job is refused if it would run an item of an open job',
+    'outside a sandbox: with `resume` and in a retry, the newest job that contains an item decides whether it is done. The job is refused if it would run an item of an open job',
   );
 export type Series = z.infer<typeof seriesSchema>;
 
@@ -87,7 +87,7 @@ export const inDoubtFailure = {
 /** The advice if the cluster cannot know which items are done. Running all of them again could destroy files. */
 export const unknownItemsHint = 'check which items are done, and give only the others to das run, without --resume';
 
-/** Returns the failure with which a restore ends an open workspace job (ADR 19). */
+/** Returns the failure with which a restore ends an open job outside a sandbox (ADR 19). */
 export const createOutdatedFailure = (job: string) =>
   ({
     code: 'JOB_OUTDATED',

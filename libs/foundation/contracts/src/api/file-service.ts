@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { checkedAttemptsMax, jobAttemptSchema } from '../store/attempt.js';
-import { workspaceKeyHeader, workspaceKeySchema } from '../access/workspace.js';
+import { workspaceKeyHeader, workspaceKeySchema } from '../access/extension.js';
 import { nodeIdSchema } from '../values/ids.js';
 import { defineRoute } from './define.js';
 import { ofJob } from './fields.js';

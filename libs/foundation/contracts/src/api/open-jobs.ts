@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { jobStateSchema } from '../job.js';
 import { limits } from '../values/limits.js';
-import { workspaceKeyHeader, workspaceKeySchema } from '../access/workspace.js';
+import { extensionHeaders } from '../access/extension.js';
 import { defineApiOperation, defineRoute } from './define.js';
 import { digest, ofJob, text, wholeNumber } from './fields.js';
 
@@ -20,9 +20,7 @@ const objectsMeaning = 'stored objects that the items need; they are kept as lon
 export const addItems = defineRoute({
   ...adding,
   http: 'POST /v1/jobs/{id}/items',
-  headers: z.object({
-    [workspaceKeyHeader]: workspaceKeySchema.describe('For a workspace job: the key with which it was submitted'),
-  }),
+  headers: z.object(extensionHeaders),
   request: ofJob.extend({
     from,
     objects: text

@@ -6,7 +6,7 @@ import { resubmissionRequestSchema } from '../resubmission.js';
 import { idempotencyKeySchema } from '../values/ids.js';
 import { limits } from '../values/limits.js';
 import { optionFieldSchema } from '../values/option.js';
-import { workspaceKeyHeader, workspaceKeySchema } from '../access/workspace.js';
+import { extensionHeaders } from '../access/extension.js';
 import { defineApiOperation, defineRoute } from './define.js';
 import { binary, digest, flag, limit, noFields, ofJob, text, wholeNumber } from './fields.js';
 
@@ -34,7 +34,7 @@ const creation = {
   scope: 'submit',
   headers: z.object({
     traceparent: text.optional().describe('W3C trace context; the trace of the job continues it'),
-    [workspaceKeyHeader]: workspaceKeySchema,
+    ...extensionHeaders,
     'Idempotency-Key': idempotencyKeySchema.describe(
       'A random value for each submission, so that a retry on any node returns the same job. It is valid ' +
         'until the job is deleted. With a different body: 422. While the first submission is still being uploaded: ' +
@@ -120,8 +120,12 @@ export const getJobDefaults = defineRoute({
   reply: z.object({
     sandbox: z.boolean().describe('value of the policy `sandbox`'),
     user: text.describe('the caller, who owns the jobs that it submits'),
-    cluster: text.describe('identity of the cluster, for the workspace manifest; it changes with its secrets'),
-    database: text.optional().describe('identity of the database, for the workspace manifest; a restore renews it'),
+    cluster: text.describe(
+      'identity of the cluster, to which a client binds its local records; it changes with its secrets',
+    ),
+    database: text
+      .optional()
+      .describe('identity of the database, to which a client binds its local records; a restore renews it'),
   }),
 });
 

@@ -1,5 +1,4 @@
 import { jobOptionsSchema } from '../job-options.js';
-import type { JobSpec } from '../job.js';
 import { resourceLimitsSchema } from '../values/resources.js';
 
 /** The options that every node knows. Never add a name: nodes announce all other options in their heartbeats (ADR 19). */
@@ -26,21 +25,14 @@ export function listNewOptions(options: { readonly limits?: object | undefined }
   return names;
 }
 
-/** Version 0.3.0 cannot read a bundle with a layer. So a layer counts as a new option, although no submission names it. */
-export const layerOption = 'layer';
-
-/** Returns the new options that a node must know to store, schedule or run a job. */
-export const listNeededOptions = ({ options, bundle }: Pick<JobSpec, 'options' | 'bundle'>): readonly string[] =>
-  bundle?.layer === undefined ? listNewOptions(options) : [...listNewOptions(options), layerOption];
-
 /** Returns whether a node has announced all of these new options. */
 export const knowsOptions = (
   { newOptions }: { readonly newOptions?: readonly string[] | undefined },
   names: readonly string[],
 ): boolean => names.every((name) => newOptions?.includes(name));
 
-/** The options that this version has added since the first release. */
+/** The names that a node announces. None is ever withdrawn, because the other nodes of a rolling upgrade ask for it. */
 export const knownNewOptions = [
   ...listNewOptions({ ...jobOptionsSchema.shape, limits: resourceLimitsSchema.shape }),
-  layerOption,
+  'layer',
 ];

@@ -55,7 +55,7 @@ export const valueRulesSchema = z
       .enum(['input', 'file'])
       .optional()
       .describe(
-        'the items are files with content, also in a workspace job; the command gets each as standard input, or as {}',
+        'the items are files with content, also outside a sandbox; the command gets each as standard input, or as {}',
       ),
   })
   .describe(

@@ -106,9 +106,7 @@ export const appendBlock = defineOperation(
     attempt: attemptRefSchema.optional(),
     objects: objectsSchema,
     isOpen,
-    workspace: digestSchema
-      .optional()
-      .describe('with `isOpen`: hash of the workspace key that the client has presented'),
+    keyHash: digestSchema.optional().describe('with `isOpen`: hash of the key that the client has presented'),
     startOn: nodeIdSchema
       .optional()
       .describe('if the block is one item of an open job that has no other work, also assigns it to this node'),
@@ -116,9 +114,9 @@ export const appendBlock = defineOperation(
   z.object({
     /**
      * `different`: a later attempt of `split` returned other items; see {@link restartSplit}. For an open job: the block neither repeats a
-     * stored block nor follows the last one. `closed`: the job is not open, or no longer. `otherWorkspace`: `workspace` is not the one of the job.
+     * stored block nor follows the last one. `closed`: the job is not open, or no longer. `otherKey`: `keyHash` is not the one of the job.
      */
-    outcome: z.enum(['stored', 'same', 'different', 'closed', 'otherWorkspace', 'staleAttempt', 'jobEnded']),
+    outcome: z.enum(['stored', 'same', 'different', 'closed', 'otherKey', 'staleAttempt', 'jobEnded']),
     items: count('with `isOpen`: number of stored items').optional(),
     job: jobRecordSchema.optional().describe('set together with `started`'),
     started: startedSchema,

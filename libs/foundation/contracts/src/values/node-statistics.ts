@@ -1,6 +1,7 @@
 /* The node statistics of a job say what each machine has done, and why it has not done more (ADR 27). All clients show this one record. */
 import { type NodeId, removeDuplicates } from '@das/kernel';
 import { z } from 'zod';
+import { type ExtensionFacts, listSubmitterNodes } from './extension.js';
 import { listWantedHosts } from './hosts.js';
 import { count, nodeIdSchema } from './ids.js';
 import { annotationsSchema } from './annotations.js';
@@ -57,15 +58,10 @@ export type NodeStatistics = z.infer<typeof nodeStatisticsSchema>;
 export const sharesSchema = nodeStatisticsSchema.omit({ causes: true });
 export type Shares = z.infer<typeof sharesSchema>;
 
-interface SharedJob {
+interface SharedJob extends ExtensionFacts {
   readonly contact: NodeId;
-  readonly workspace?: { readonly ownNodes?: readonly NodeId[] | undefined } | undefined;
   readonly options: Parameters<typeof listWantedHosts>[0];
 }
-
-/** Only the cluster of the submitter's machine has hosts, so its node has received a sandbox job. */
-const listSubmitterNodes = ({ workspace, contact }: SharedJob): readonly NodeId[] =>
-  workspace === undefined ? [contact] : (workspace.ownNodes ?? []);
 
 /** Sorts by items, the largest share first. `lab2` precedes `lab10`. */
 const compareShares = (one: MachineShare, other: MachineShare): number =>

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { getMode } from './job-mode.js';
+import { type MaybeExtended, isSandboxed } from './extension.js';
 import type { SandboxMode } from './sandbox.js';
 
 /* Decides whether an item that has begun may run again. Every path that repeats work asks `mayRunAgain`. */
@@ -48,12 +48,11 @@ export const confinesWorkers = (node: {
 
 /** Returns whether a job can have effects outside of its workers. On a confining node, a sandbox needs the network or a folder for that. */
 export function canHaveEffects(
-  spec: {
-    readonly workspace?: unknown;
+  spec: MaybeExtended & {
     readonly options: { readonly network?: boolean | undefined; readonly write?: readonly string[] | undefined };
   },
   isConfined: boolean,
 ): boolean {
   const { network = false, write = [] } = spec.options;
-  return !isConfined || getMode(spec) !== 'sandbox' || network || write.length > 0;
+  return !isConfined || !isSandboxed(spec) || network || write.length > 0;
 }

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import type { OptionMeta } from './option-text.js';
-import { defineOption } from './option.js';
+import { defineField } from './option.js';
 
 const kib = 1024;
 const mib = 1024 * kib;
@@ -8,7 +8,7 @@ const gib = 1024 * mib;
 const hourMs = 3_600_000;
 
 const defineLimit = (min: number, max: number, meta: Omit<OptionMeta, 'group'> & Partial<OptionMeta>) =>
-  defineOption(z.int().min(min).max(max), { group: 'limits', ...meta });
+  defineField(z.int().min(min).max(max), { group: 'limits', ...meta });
 
 /** Resource limits that a user sets for a job. If omitted, the limit of the node or the default applies. */
 export const resourceLimitsSchema = z

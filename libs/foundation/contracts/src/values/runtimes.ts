@@ -12,7 +12,7 @@ export const defaultLanguage: Language = 'python';
 export interface RuntimeDescription {
   /** Extensions of file names. */
   readonly extensions: readonly string[];
-  /** The program in the PATH of the submitter that runs a script of a workspace job. */
+  /** The program in the PATH of the submitter that runs a script outside a sandbox. */
   readonly interpreter?: string;
   /** The expected content, as a syntax error names it. */
   readonly syntax: string;
@@ -44,9 +44,9 @@ export type Trait =
   | 'endsWithItem'
   /** The interpreter searches the folder of the script for modules. */
   | 'searchesScriptFolder'
-  /** The code of a workspace job may be a bundle. */
-  | 'acceptsWorkspaceBundle'
-  /** An SSH host can run a workspace job with its own programs, in a transfer folder. */
+  /** Outside a sandbox, the code may be a bundle too. */
+  | 'acceptsBundleOutsideSandbox'
+  /** An SSH host can run such a job with its own programs, in a transfer folder. */
   | 'acceptsHostPrograms';
 
 export const runtimes: Readonly<Record<Language, RuntimeDescription>> = {
@@ -62,7 +62,7 @@ export const runtimes: Readonly<Record<Language, RuntimeDescription>> = {
       'parsesInCommandWorker',
       'lowersOwnLimits',
       'searchesScriptFolder',
-      'acceptsWorkspaceBundle',
+      'acceptsBundleOutsideSandbox',
     ],
   },
   javascript: {

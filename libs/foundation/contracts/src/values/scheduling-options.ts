@@ -14,6 +14,7 @@ export const perNodeSchema = z
 /** The options of a job that decide where and when its items run. They are a part of `jobOptionsSchema`. */
 export const schedulingOptions = {
   cpus: defineOption(z.int().min(1).max(4096), {
+    traits: ['changesWorker', 'ofPool'],
     flag: '--cpus',
     unit: 'count',
     group: 'scheduling',
@@ -21,6 +22,7 @@ export const schedulingOptions = {
     fallback: '1',
   }),
   gpus: defineOption(z.int().min(0).max(64), {
+    traits: ['changesWorker', 'ofPool'],
     flag: '--gpus',
     unit: 'count',
     group: 'scheduling',
@@ -28,6 +30,7 @@ export const schedulingOptions = {
     fallback: '0',
   }),
   placement: defineOption(placementSchema, {
+    traits: ['needsLeader', 'ofPool'],
     flag: '--label',
     unit: 'labels',
     group: 'scheduling',
@@ -35,6 +38,7 @@ export const schedulingOptions = {
     fallback: 'all nodes',
   }),
   priority: defineOption(z.int().min(1).max(1000), {
+    traits: ['ofPool', 'ofPoolJob'],
     flag: '--priority',
     unit: 'count',
     group: 'scheduling',
@@ -42,6 +46,7 @@ export const schedulingOptions = {
     fallback: String(jobDefaults.priority),
   }),
   concurrency: defineOption(z.union([z.int().min(1).max(limits.concurrencyMax), perNodeSchema]), {
+    traits: ['ofPoolJob'],
     flag: '--jobs',
     unit: 'jobs',
     group: 'scheduling',
@@ -50,6 +55,7 @@ export const schedulingOptions = {
     needs: 'items',
   }),
   itemsPerSlot: defineOption(z.int().min(1).max(limits.itemsPerSlotMax), {
+    traits: ['changesWorker', 'ofPool'],
     flag: '--items-per-slot',
     unit: 'count',
     group: 'scheduling',
@@ -58,6 +64,7 @@ export const schedulingOptions = {
     needs: 'items',
   }),
   rate: defineOption(rateSchema, {
+    traits: ['ofPool', 'ofPoolJob'],
     flag: '--rate',
     unit: 'rate',
     group: 'scheduling',
@@ -66,6 +73,7 @@ export const schedulingOptions = {
     needs: 'items',
   }),
   speculativeAttempts: defineOption(z.boolean(), {
+    traits: [],
     flag: '--set speculative-attempts',
     unit: 'toggle',
     group: 'scheduling',
@@ -74,6 +82,7 @@ export const schedulingOptions = {
     needs: 'items',
   }),
   itemsPerPart: defineOption(z.int().min(1).max(limits.itemsPerPartMax), {
+    traits: [],
     flag: '--set items-per-part',
     unit: 'count',
     group: 'scheduling',
@@ -82,6 +91,7 @@ export const schedulingOptions = {
     needs: 'items',
   }),
   buckets: defineOption(z.int().min(1).max(1024), {
+    traits: ['changesResult'],
     flag: '--set buckets',
     unit: 'count',
     group: 'scheduling',

@@ -20,7 +20,7 @@ interface Division {
 }
 
 /**
- * Selects the files of installed packages for the layer. A linked package, as in a workspace, is the user's own code, which changes often.
+ * Selects the files of installed packages for the layer. A linked package, as in a monorepo, is the user's own code, which changes often.
  * The paths `kept` stay in the bundle too. The choice affects only what travels, because a worker sees the same tree in any case.
  */
 export async function divideFiles(files: readonly FoundFile[], kept: readonly string[]): Promise<Division> {

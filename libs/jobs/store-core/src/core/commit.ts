@@ -22,7 +22,7 @@ import {
   withAttempts,
 } from './parts.js';
 import { getRetryDelayMs } from './retry-delay.js';
-import { inheritWorkspaceFields } from './workspace-fields.js';
+import { inheritPin } from './pins.js';
 
 /**
  * The data on which {@link decideCommit} bases its decision. `part` is undefined if the part does not exist. `now` is the time of the
@@ -306,14 +306,14 @@ function createChildren(job: JobFacts, part: StoredPart, request: CommitRequest,
 /** Creates a part for items that the attempt has not finished. */
 const createRest = (part: StoredPart, request: CommitRequest, range: UnfinishedRange): StoredPart => ({
   ...createPart(part.kind, range.from, range.to, part.tries),
-  ...inheritWorkspaceFields(part, request, range),
+  ...inheritPin(part, request, range),
   ...inheritRepeat(part, range.begun === 'lost' ? 'lost' : undefined),
 });
 
 /** Creates a part for failed items that did not fit into the commit. Without a retry left, an executor fails them without a run. */
 const createFailedRest = (job: JobFacts, part: StoredPart, request: CommitRequest, range: Range): StoredPart => ({
   ...createPart(part.kind, range.from, range.to, part.tries + 1),
-  ...inheritWorkspaceFields(part, request, range),
+  ...inheritPin(part, request, range),
   ...(part.tries < job.retries && { repeat: 'retry' }),
 });
 

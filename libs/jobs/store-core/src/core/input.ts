@@ -23,6 +23,7 @@ import {
   isPartOpen,
   mayCommit,
   withAttempts,
+  hasKey,
 } from './parts.js';
 
 export type CreateRequest = RequestOf<typeof createJob>;
@@ -101,11 +102,11 @@ export function decideAppend({ job, stored, blocks, part, request }: AppendInput
 function decideOpenAppend(
   job: JobFacts,
   stored: BlockHead | undefined,
-  { block, workspace }: AppendRequest,
+  { block, keyHash }: AppendRequest,
 ): AppendOutcome {
   if (block.no !== block.from) throw createRequestFault('block.no', 'the number of the first item');
   if (!job.openInput) return 'closed';
-  if (job.openInput.workspace !== workspace) return 'otherWorkspace';
+  if (!hasKey(job.openInput, keyHash)) return 'otherKey';
   if (stored && isSameBlock(stored, block)) return 'same';
   if (job.sealed || job.state !== 'running') return 'closed';
   return block.from === job.items ? 'stored' : 'different';

@@ -15,6 +15,7 @@ import {
   benignEndReasons,
   type JobSpec,
   getOpenInput,
+  getKeyHash,
 } from '@das/contracts';
 import type { NodeId, PartId } from '@das/kernel';
 
@@ -80,13 +81,15 @@ export interface StoredPart {
   readonly fatal?: boolean | undefined;
 }
 
-/** The time limits of an open job, and the ID of the workspace whose key a client needs to add items. */
+/** The time limits of an open job, and the hash of the key that a client needs to add items. The store keeps these names. */
 export type OpenFacts = OpenInput & { readonly workspace?: string | undefined };
+
+export const hasKey = (facts: OpenFacts, keyHash: string | undefined): boolean => facts.workspace === keyHash;
 
 /** Returns undefined unless the job was submitted as an open job. */
 export function getOpenFacts(spec: JobSpec): OpenFacts | undefined {
   const open = getOpenInput(spec);
-  return open && { ...open, workspace: spec.workspace?.id };
+  return open && { ...open, workspace: getKeyHash(spec) };
 }
 
 /** The properties of a job on which the decisions in this folder depend. */

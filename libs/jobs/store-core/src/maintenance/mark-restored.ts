@@ -1,5 +1,5 @@
 /* A restored database lacks all that has happened after its backup. Each statement here must work on the tables of 0.3.0 and of all later releases (ADR 19). */
-import { type JobSpec, createOutdatedFailure } from '@das/contracts';
+import { type JobSpec, createOutdatedFailure, isSandboxed } from '@das/contracts';
 import { tryOr } from '@das/kernel';
 import type pg from 'pg';
 import { now } from '../database/current-time.js';
@@ -15,7 +15,7 @@ const countedSql = `counted as (insert into metric_increments (owner, name, happ
   select owner, name, finished_at, state, 1, greatest(finished_at - created_at, 0) from ended
   where not is_sample and (is_kept or open_input is null)),`;
 
-/** Raises the fences, renews the identity, ends the open workspace jobs, and marks the other ones. Can be repeated. No node may use the database meanwhile. */
+/** Raises the fences, renews the identity, ends the open jobs outside a sandbox, and marks the other ones. Can be repeated. No node may use the database meanwhile. */
 export async function markRestored(db: pg.Client): Promise<void> {
   await raiseFences(db);
   await db.query('delete from database_identity; insert into database_identity values (gen_random_uuid())');
@@ -23,7 +23,7 @@ export async function markRestored(db: pg.Client): Promise<void> {
   for (const { id, spec: text } of rows) {
     // A damaged job cannot run anyway.
     const spec = tryOr(() => JSON.parse(text) as JobSpec | null, null);
-    if (spec?.workspace !== undefined) await endOutdatedJob(db, id);
+    if (spec && !isSandboxed(spec)) await endOutdatedJob(db, id);
     else if (spec)
       await db.query('update jobs set spec = $2 where id = $1', [id, JSON.stringify({ ...spec, isRestored: true })]);
   }

@@ -10,6 +10,7 @@ import {
   fitsAnySlot,
   onlyHostsHint,
   summarizeShares,
+  isSandboxed,
 } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import type { JobNode } from './job-nodes.js';
@@ -56,7 +57,7 @@ function explainIdleness(
 ): Pick<Cause, 'message' | 'hint'> {
   const hint = onlyHostsHint;
   const rule = `another machine starts only if more than ${backlogMsMin / 1_000} s of work wait for a free slot`;
-  if (spec.workspace !== undefined && finishedAt - createdAt < backlogMsMin)
+  if (!isSandboxed(spec) && finishedAt - createdAt < backlogMsMin)
     return { message: `the job was too short: ${rule}`, hint };
   if (saved?.fit.kind === 'needsRemote') return { message: `too little work was left: ${rule}`, hint };
   if (saved !== undefined) return { message: 'all items ended elsewhere first', hint };

@@ -4,7 +4,7 @@ import { count, nodeIdSchema } from '../ids.js';
 import { limits } from '../limits.js';
 import { annotationsSchema } from '../annotations.js';
 
-/* What the store keeps about the places where a workspace job can run, so that a new leader need not guess (ADR 27). */
+/* What the store keeps about the places where a job outside a sandbox can run, so that a new leader need not guess (ADR 27). */
 
 export const remoteUseSchema = z.enum(['trial', 'final']);
 

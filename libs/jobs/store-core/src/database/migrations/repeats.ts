@@ -32,7 +32,7 @@ export const repeats: Migration = {
     ),
     'alter table jobs add column repeated json',
     `comment on column jobs.repeated is 'The sums of the rows of this job in the table repeats, as JSON. Null without such rows.'`,
-    // Up to 0.4.0, a command in a workspace stored two retries that only a crash could use.
+    // Up to 0.4.0, a command outside a sandbox stored two retries that only a crash could use.
     `update jobs set retries = 0 where finished_at is null and spec like '%,"retriesOnlyCrashes":true%'`,
   ],
 };

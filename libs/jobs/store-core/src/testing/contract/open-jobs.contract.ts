@@ -17,7 +17,7 @@ function add(
 ) {
   const { head, lines } = createBlock(from, from, to, more.text);
   return s.store.appendBlock(
-    { job, generation: 1, block: head, isOpen: true, startOn: more.startOn, workspace: more.workspace },
+    { job, generation: 1, block: head, isOpen: true, startOn: more.startOn, keyHash: more.workspace },
     encodeText(lines),
   );
 }
@@ -50,8 +50,8 @@ export function openJobRules(setup: () => Promise<Scenario>): void {
       const job = await createOpenJob(s, { workspace: { id: own.workspace } });
       const outcomes = [];
       for (const more of [{}, other, own, {}, own]) outcomes.push((await add(s, job, 0, 1, more)).outcome);
-      expect(outcomes).toEqual(['otherWorkspace', 'otherWorkspace', 'stored', 'otherWorkspace', 'same']);
-      expect(await add(s, await createOpenJob(s), 0, 1, own)).toEqual({ outcome: 'otherWorkspace', items: 0 });
+      expect(outcomes).toEqual(['otherKey', 'otherKey', 'stored', 'otherKey', 'same']);
+      expect(await add(s, await createOpenJob(s), 0, 1, own)).toEqual({ outcome: 'otherKey', items: 0 });
     });
 
     it('cannot be added to an upload, nor can a client seal one', async () => {

@@ -6,7 +6,7 @@ import {
   isPermitted,
   isWithheld,
   knowsOptions,
-  listNeededOptions,
+  listNewOptions,
   namesNodes,
 } from '@das/contracts';
 import type { AssignerState } from '../state.js';
@@ -25,7 +25,7 @@ export function isSuitable(job: TrackedJob, node: TrackedNode): boolean {
   const { options } = job.record.spec;
   if (isOffLimits(job, node) || !isPermitted(options.placement, node.labelled)) return false;
   const fitsHost = countNeededSlots(options, node) <= getHostSlots(options, node.node);
-  return fitsHost && isLargeEnough(options, node) && knowsOptions(node, listNeededOptions(job.record.spec));
+  return fitsHost && isLargeEnough(options, node) && knowsOptions(node, listNewOptions(job.record.spec.options));
 }
 
 /** A drained node runs only a command whose placement names the node. Operators need such commands for maintenance. */
@@ -41,7 +41,7 @@ export const takesWork = (job: TrackedJob, node: TrackedNode): boolean =>
 export const isSelective = ({ record: { spec } }: TrackedJob): boolean =>
   (spec.options.placement ?? spec.options.hosts) !== undefined ||
   !fitsAnySlot(spec.options) ||
-  listNeededOptions(spec).length > 0;
+  listNewOptions(spec.options).length > 0;
 
 export const isRestricted = (job: TrackedJob): boolean => job.fits.limited.size > 0 || isSelective(job);
 
@@ -75,6 +75,6 @@ export function toPlacementKey(state: AssignerState, job: TrackedJob, now: numbe
   if (Object.values(options.hosts ?? {}).some(Boolean)) return id;
   const withheld = listWithheld(state, job, now).map(({ node }) => node);
   if (withheld.length === 0 && !isSelective(job)) return '';
-  const needs = [options.cpus, options.gpus, options.limits?.memoryBytes, ...listNeededOptions(job.record.spec)];
+  const needs = [options.cpus, options.gpus, options.limits?.memoryBytes, ...listNewOptions(job.record.spec.options)];
   return JSON.stringify([options.placement, options.hosts, command?.once === true, withheld.sort(), ...needs]);
 }

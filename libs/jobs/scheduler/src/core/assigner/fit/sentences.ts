@@ -6,7 +6,7 @@ import {
   fitsAnySlot,
   isPermitted,
   knowsOptions,
-  listNeededOptions,
+  listNewOptions,
   annotateAmount,
   joinAnnotations,
 } from '@das/contracts';
@@ -50,7 +50,7 @@ export function explainNoneSuitable({ nodes }: AssignerState, job: TrackedJob): 
   const { placement } = record.spec.options;
   const offered = [...nodes.values()].filter((node) => !isOffLimits(job, node));
   const all = offered.map(({ labelled }) => labelled);
-  const used = listNeededOptions(record.spec);
+  const used = listNewOptions(record.spec.options);
   const placed = offered.filter(({ labelled }) => isPermitted(placement, labelled));
   if (placed.length > 0 && !placed.some((node) => knowsOptions(node, used)))
     return { message: `the available nodes need an upgrade for its option ${used.join(', ')}` };

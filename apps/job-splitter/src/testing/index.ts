@@ -1,0 +1,1 @@
+export { restToken, testApi } from './test-api.js';

@@ -1,0 +1,4 @@
+export default {
+  displayName: 'workspace-api',
+  preset: '../../../jest.preset.mjs',
+};

@@ -1,0 +1,1 @@
+export { WorkspaceApiModule } from './workspace-api.module.js';

@@ -1,0 +1,65 @@
+// `node tools/generate-docs.mjs` generates this file, because clients must not create the schemas of the options.
+
+/** The options of a job by their traits, which option.ts describes. */
+export const optionsWith = {
+  changesWorker: [
+    'venv',
+    'python',
+    'network',
+    'env',
+    'read',
+    'write',
+    'outputFiles',
+    'strictJson',
+    'shareWorkers',
+    'cpus',
+    'gpus',
+    'itemsPerSlot',
+    'limits',
+    'surroundings',
+  ],
+  changesResult: [
+    'venv',
+    'python',
+    'env',
+    'outputFiles',
+    'strictJson',
+    'buckets',
+    'context',
+    'callerContext',
+    'surroundings',
+    'objects',
+  ],
+  needsLeader: ['placement'],
+  ofPool: [
+    'name',
+    'network',
+    'read',
+    'write',
+    'retryDelayMs',
+    'timeoutMs',
+    'cpus',
+    'gpus',
+    'placement',
+    'priority',
+    'itemsPerSlot',
+    'rate',
+    'limits',
+  ],
+  ofPoolJob: [
+    'name',
+    'retries',
+    'retryDelayMs',
+    'tolerate',
+    'halt',
+    'timeoutMs',
+    'deadlineMs',
+    'priority',
+    'concurrency',
+    'rate',
+    'metadata',
+  ],
+} as const;
+
+export type PoolOptionName = (typeof optionsWith.ofPool)[number];
+export type PoolJobOptionName = (typeof optionsWith.ofPoolJob)[number];
