@@ -9,7 +9,10 @@ interface Token {
   readonly token: string;
 }
 
-const operations = Object.entries<ApiOperation>(table).filter(([, { scope }]) => scope !== 'open');
+/** The extension serves two routes, and has its own test of their access. */
+const operations = Object.entries<ApiOperation>(table).filter(
+  ([, { scope, http }]) => scope !== 'open' && !http?.includes('/workspace'),
+);
 const script = { code: { language: 'python', text: 'def map(x): return x' }, input: { range: [0, 2] } };
 
 describe('access', () => {

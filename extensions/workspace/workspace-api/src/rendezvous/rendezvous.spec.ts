@@ -173,4 +173,17 @@ describe('the rendezvous of files', () => {
       mayRunRemotely ? { offers: [] } : { code: 'SCOPE_MISSING' },
     );
   });
+
+  it.each(['workspace', 'workspace/attempts'])(
+    'serves %s only with the scope submit, and only for a visible job',
+    async (route) => {
+      const job = await submit(key);
+      const [reader, other] = [await api.createUser('rea', ['read']), await api.createUser('bob', ['submit'])];
+      const send = async (client: Client, id: string = job) =>
+        (await post(`/v1/jobs/${id}/${route}`, {}, key, client)).body.code;
+      expect(await send(reader)).toBe('SCOPE_MISSING');
+      expect([await send(other), await send(other, 'last')]).toEqual(['JOB_NOT_FOUND', 'JOB_NOT_FOUND']);
+      expect((await fetch(`${api.url}/v1/jobs/${job}/${route}`, { method: 'POST' })).status).toBe(401);
+    },
+  );
 });
