@@ -147,9 +147,13 @@ export default defineConfig({
         chunkFileNames: '[name]-[hash].js',
         // The loader reads and decodes each byte of a chunk.
         comments: { jsdoc: false, annotation: false },
-        // In chunks of their own, these libraries load only if a command uses them.
         codeSplitting: {
-          groups: [{ debugName: 'libraries', name: (id) => /node_modules\/(csv-parse|tinyglobby)\//.exec(id)?.[1] }],
+          groups: [
+            // In chunks of their own, these libraries load only if a command uses them.
+            { debugName: 'libraries', name: (id) => /node_modules\/(csv-parse|tinyglobby)\//.exec(id)?.[1] },
+            // Most commands need most of these tiny modules, so one chunk loads faster than one for each.
+            { name: 'kernel', test: /foundation\/kernel\/dist\// },
+          ],
         },
         // Nest and TypeORM use the names of classes.
         keepNames: true,
