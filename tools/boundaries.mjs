@@ -453,7 +453,6 @@ export const folders = {
   },
   'libs/clients/private-files': { core: [] },
   'extensions/workspace/local-workspaces': { core: [], machine: ['core'], manifests: ['core', 'machine'] },
-  'extensions/workspace/gnu-options': { core: [] },
   'extensions/workspace/workspace-client': { series: [], variables: [] },
   'extensions/workspace/path-rules': { core: [] },
   'extensions/workspace/transfer-folders': { core: [] },

@@ -1,5 +1,5 @@
-/** The options of GNU parallel, and the formats of its output files. Read core/gnu-options.ts first. */
-export type { GnuOption, GnuSettings } from './core/gnu-option.js';
+/** The options of GNU parallel, and the formats of its output files. Read gnu-options.ts first. */
+export type { GnuOption, GnuSettings } from './gnu-option.js';
 export {
   type Translated,
   type UsedGnuOption,
@@ -7,9 +7,9 @@ export {
   findGnuOption,
   gnuOptions,
   translateGnuOptions,
-} from './core/gnu-options.js';
-export { type ItemOptions, unescapeText } from './core/item-options.js';
-export { type LogChanges, LoggedRuns, untimedRun } from './core/logged-runs.js';
+} from './gnu-options.js';
+export { type ItemOptions, unescapeText } from './item-options.js';
+export { type LogChanges, LoggedRuns, untimedRun } from './logged-runs.js';
 export {
   type JoblogEntry,
   type ResultPaths,
@@ -19,7 +19,7 @@ export {
   nameResultFiles,
   nameResultFolder,
   readLoggedCommands,
-} from './core/output-files.js';
-export { checkPerl } from './core/refused-table.js';
-export { schedulingTable } from './core/scheduling-table.js';
-export { createTagger, measureLines } from './core/tag-lines.js';
+} from './output-files.js';
+export { checkPerl } from './refused-table.js';
+export { schedulingTable } from './scheduling-table.js';
+export { createTagger, measureLines } from './tag-lines.js';

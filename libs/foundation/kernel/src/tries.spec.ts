@@ -15,5 +15,5 @@ it.each([
     isRetryable: (error) => (error as Error).message === 'busy',
     beforeRetry: (tries) => paused.push(tries),
   }).catch(({ message }: Error) => message);
-  expect([result, paused]).toEqual([outcome, expected]);
+  expect({ result, paused }).toEqual({ result: outcome, paused: expected });
 });
