@@ -44,7 +44,7 @@ export function estimateRemoteBenefit(state: AssignerState, job: WorkspaceJob, n
 }
 
 /** The estimate changes with the time, so a job with remote nodes is checked regularly. */
-export function findNextReview({ record, workspace, fits, attempts, times }: WorkspaceJob, now: number): number {
+export function findNextReview({ workspace, fits, attempts, times }: WorkspaceJob, now: number): number {
   const isWaiting = fits.waitingSince !== undefined;
   const isActive = isWaiting || attempts.count > 0;
   if (fits.limited.size === 0 || !isActive || workspace.mayRunRemotely !== true) return Infinity;
