@@ -178,11 +178,13 @@ describe('the rendezvous of files', () => {
     'serves %s only with the scope submit, and only for a visible job',
     async (route) => {
       const job = await submit(key);
-      const [reader, other] = [await api.createUser('rea', ['read']), await api.createUser('bob', ['submit'])];
+      const reader = await api.createUser('rea', ['read']);
+      const other = await api.createUser('bob', ['submit']);
       const send = async (client: Client, id: string = job) =>
         (await post(`/v1/jobs/${id}/${route}`, {}, key, client)).body.code;
       expect(await send(reader)).toBe('SCOPE_MISSING');
-      expect([await send(other), await send(other, 'last')]).toEqual(['JOB_NOT_FOUND', 'JOB_NOT_FOUND']);
+      expect(await send(other)).toBe('JOB_NOT_FOUND');
+      expect(await send(other, 'last')).toBe('JOB_NOT_FOUND');
       expect((await fetch(`${api.url}/v1/jobs/${job}/${route}`, { method: 'POST' })).status).toBe(401);
     },
   );
