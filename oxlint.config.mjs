@@ -1,5 +1,6 @@
 // Oxlint does not find a JavaScript configuration by itself. Call it with `-c oxlint.config.mjs`.
 import { page, tests } from './tools/boundaries.mjs';
+import { exemptFiles, serviceFolders } from './tools/lint/no-extension.mjs';
 import { purityRules } from './tools/lint/purity-rules.mjs';
 
 const setRules = (level, names) => Object.fromEntries(names.map((name) => [name, level]));
@@ -86,7 +87,12 @@ const typeScriptRules = {
 
 export default {
   plugins: ['typescript', 'react', 'import', 'oxc'],
-  jsPlugins: ['eslint-plugin-regexp', './tools/lint/one-statement.mjs', './tools/lint/language-traits.mjs'],
+  jsPlugins: [
+    'eslint-plugin-regexp',
+    './tools/lint/one-statement.mjs',
+    './tools/lint/language-traits.mjs',
+    './tools/lint/no-extension.mjs',
+  ],
   categories: { correctness: 'off' },
   options: { typeAware: true, reportUnusedDisableDirectives: 'error' },
   env: { node: true },
@@ -109,6 +115,11 @@ export default {
         'regexp/no-super-linear-backtracking': ['error', { report: 'potential' }],
         'regexp/no-super-linear-move': ['error', { report: 'potential' }],
       },
+    },
+    {
+      files: serviceFolders.map((folder) => `${folder}/**`),
+      excludeFiles: [...testFiles, ...exemptFiles],
+      rules: { 'extension/no-mention': 'error' },
     },
     { files: ['**/*.cjs'], rules: { 'typescript/no-require-imports': 'off' } },
     ...purityRules,

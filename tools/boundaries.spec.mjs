@@ -2,12 +2,22 @@
 // Tests that lint rejects each kind of forbidden import or global, and accepts the allowed ones.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  globSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { describe, it } from 'node:test';
 import config from '../oxlint.config.mjs';
 import { compositionRoot, folders, projects } from './boundaries.mjs';
+import { exemptFiles, serviceFolders } from './lint/no-extension.mjs';
 
 const root = new URL('..', import.meta.url).pathname;
 const jsPlugins = config.jsPlugins.map((name) => (name.startsWith('.') ? join(root, name) : name));
@@ -66,6 +76,7 @@ const globalRule = 'eslint(no-restricted-globals)';
 const propertyRule = 'eslint(no-restricted-properties)';
 const languageRule = 'languages(no-names)';
 const statementRule = 'das(one-statement)';
+const mentionRule = 'extension(no-mention)';
 const core = 'libs/jobs/store-core/src/core/example.ts';
 const kernel = 'libs/foundation/kernel/src/a.ts';
 const library = 'libs/jobs/store-core/src/a.ts';
@@ -81,6 +92,9 @@ const forbidden = [
   ['an app tests for a language', app, "export const x = kind !== 'javascript';", languageRule],
   ['an app tests for commands', app, "export const x = 'command' === spec.language;", languageRule],
   ['an app switches over languages', app, "switch (language) { case 'python': break; }", languageRule],
+  ['a service branches on the workspace', app, 'export const x = spec.workspace !== undefined;', mentionRule],
+  ['a library asks for the mode', library, 'export const x = getMode(spec);', mentionRule],
+  ['a comment of a worker mentions it', 'libs/runtime/workers/nodejs/a.mjs', '// Workspace\nexport {};', mentionRule],
   ['kernel imports contracts', kernel, exportFrom('@das/contracts'), importRule],
   ['kernel imports a package', kernel, exportFrom('zod'), importRule],
   ['kernel imports a built-in', kernel, exportFrom('node:path'), 'built-ins'],
@@ -167,6 +181,9 @@ const forbidden = [
 
 const allowed = [
   ['an app tests for another kind of command', app, "export const x = output === 'command';"],
+  ['an exempt file mentions the workspace', exemptFiles[0], 'export const workspace = 1;'],
+  ['a test of a service mentions it', 'apps/executor/src/a.spec.ts', 'export const workspace = 1;'],
+  ['the CLI mentions it', 'apps/cli/src/a.ts', 'export const workspace = 1;'],
   ['a tuple swaps two fields', app, '[x.a, x.b] = [x.b, x.a];'],
   ['an assertion compares a list', app, 'expect([...a, ...b]).toEqual([1, 2]);'],
   ['kernel imports itself', kernel, "export type { Clock } from './time.js';"],
@@ -244,6 +261,21 @@ describe('boundaries', () => {
       assert.deepEqual(declared.sort(), das.map((name) => `@das/${name}`).sort());
     });
   }
+});
+
+describe('mentions of workspace jobs in the services', () => {
+  const hasMention = (file) => /workspace/i.test(readFileSync(join(root, file), 'utf8'));
+
+  it('are allowed in at most 15 files', () => assert.ok(exemptFiles.length <= 15, `${exemptFiles.length} files`));
+
+  it('exist in each exempt file', () => assert.deepEqual(exemptFiles.filter(hasMention), exemptFiles));
+
+  it('are absent from the Python files, which Oxlint does not read', () => {
+    const patterns = serviceFolders.map((folder) => `${folder}/**/*.py`);
+    const files = globSync(patterns, { cwd: root, exclude: ['**/node_modules'] });
+    assert.notDeepEqual(files, []);
+    assert.deepEqual(files.filter(hasMention), []);
+  });
 });
 
 describe('folders', () => {
