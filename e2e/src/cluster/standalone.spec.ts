@@ -93,6 +93,36 @@ it('runs a sandboxed pool of the packed client', async () => {
   expect(JSON.parse(printed)).toEqual(Array.from({ length: 50 }, (_, n) => ({ n, square: n * n })));
 });
 
+it('runs a provider of a NestJS application in a sandboxed pool', async () => {
+  project.link('@nestjs', 'reflect-metadata', 'rxjs');
+  await writeFiles(project.folder, {
+    'doubler.js': `import { Module } from '@nestjs/common';
+      export class Doubler { double(n) { return 2 * n; } }
+      export class DoublerModule {}
+      Module({ providers: [Doubler] })(DoublerModule);`,
+    'application.js': `import { DasModule, getRemoteToken } from '@das-node/client/nest';
+      import { NestFactory } from '@nestjs/core';
+      import { Doubler, DoublerModule } from './doubler.js';
+      const file = new URL('./doubler.js', import.meta.url);
+      const pool = DasModule.registerPool({ file, module: DoublerModule, providers: [Doubler], env: [], sandbox: true });
+      const root = { module: class {}, imports: [DasModule.forRoot(), pool] };
+      const app = await NestFactory.createApplicationContext(root, { logger: false, abortOnError: false });
+      console.log(JSON.stringify(await app.get(getRemoteToken(Doubler)).double(21)));
+      await app.close();`,
+  });
+  const printed = await project.run(['node', 'application.js'], { DAS_URL: url, DAS_TOKEN: token });
+  expect(JSON.parse(printed)).toBe(42);
+});
+
+it('refuses a field of a workspace job, because no extension claims it', async () => {
+  const response = await fetch(`${url}/v1/jobs`, {
+    method: 'POST',
+    headers: { Authorization: `Bearer ${token}`, 'Content-Type': 'application/json' },
+    body: JSON.stringify({ code: { text: 'def map(item): return item' }, input: { items: [1] }, staysLocal: true }),
+  });
+  expect(await response.json()).toMatchObject({ code: 'REQUEST_INVALID', field: 'staysLocal' });
+});
+
 it.each([
   ['command', ['echo', ':::', 'a']],
   ['script', ['das_quality.py', '--param', 'url=http://127.0.0.1:1']],
