@@ -50,10 +50,7 @@ const reopen = (descriptor: number, access: number): number | undefined =>
 
 /** After `2>&1`, both descriptors get one stream, which keeps the order of their writes. */
 function openOutput(descriptor: number, opened: Map<string, Writable>): Writable {
-  const target = readTarget(descriptor);
-  const stream = opened.get(target) ?? createOutput(descriptor);
-  opened.set(target, stream);
-  return stream;
+  return opened.getOrInsertComputed(readTarget(descriptor), () => createOutput(descriptor));
 }
 
 function createOutput(descriptor: number): Writable {

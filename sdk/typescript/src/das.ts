@@ -96,10 +96,8 @@ export class Das {
       const lifetime = key === undefined ? 'attached' : 'detached';
       const started = await this.#start({ code, options, key, lifetime, isQuiet: onLog !== undefined }, items, signal);
       const job = this.#connection.openJob<Received<Result>>(started.id, started.facts);
-      const results: Received<Result>[] = [];
       try {
-        for await (const result of job.results({ onProgress, onLog, signal })) results.push(result);
-        return results;
+        return await Array.fromAsync(job.results({ onProgress, onLog, signal }));
       } catch (thrown) {
         if (lifetime === 'attached') await this.#connection.abandon(job.id);
         throw thrown;

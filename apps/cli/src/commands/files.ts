@@ -27,8 +27,7 @@ export async function fetchFiles(context: Context<GlobalOptions & Downloads>, id
 }
 
 async function printTable(context: Context, job: JobView, files: AsyncIterable<OutputFile>): Promise<void> {
-  const found: OutputFile[] = [];
-  for await (const file of files) found.push(file);
+  const found = await Array.fromAsync(files);
   if (getMode(job) === 'workspace')
     return context.note(`job ${job.id} is a workspace job, so its files are where its items have written them`);
   const advice = job.outputFiles === true ? '' : '; submit it with --output-dir to keep them';

@@ -94,24 +94,20 @@ async function fetchBytes(
   signal: AbortSignal,
 ): Promise<string> {
   const hash = createHash('sha256');
-  const handle = await open(part, 'a+', executable === true ? 0o777 : 0o666);
-  try {
-    let { size } = await handle.stat();
-    if (size > bytes) await handle.truncate((size = 0));
-    for await (const chunk of readChunks(handle, 0, size)) hash.update(chunk);
-    for (let stalls = 0; size < bytes; stalls++) {
-      if (stalls >= interruptionsMax) throw toInterruptedError(path);
-      const before = size;
-      size = await appendBytes(client, sha256, { handle, hash }, size, signal);
-      signal.throwIfAborted();
-      if (size >= bytes) break;
-      if (size > before) stalls = 0;
-      await continueOnNextNode(client);
-    }
-    return hash.digest('hex');
-  } finally {
-    await handle.close();
+  await using handle = await open(part, 'a+', executable === true ? 0o777 : 0o666);
+  let { size } = await handle.stat();
+  if (size > bytes) await handle.truncate((size = 0));
+  for await (const chunk of readChunks(handle, 0, size)) hash.update(chunk);
+  for (let stalls = 0; size < bytes; stalls++) {
+    if (stalls >= interruptionsMax) throw toInterruptedError(path);
+    const before = size;
+    size = await appendBytes(client, sha256, { handle, hash }, size, signal);
+    signal.throwIfAborted();
+    if (size >= bytes) break;
+    if (size > before) stalls = 0;
+    await continueOnNextNode(client);
   }
+  return hash.digest('hex');
 }
 
 /**

@@ -175,8 +175,8 @@ class BareRepositories {
   }
 
   #readMarkers(folder: string): readonly string[] {
-    const existing = this.#existing.get(folder) ?? markers.filter((marker) => existsSync(join(folder, marker)));
-    this.#existing.set(folder, existing);
-    return existing;
+    return this.#existing.getOrInsertComputed(folder, () =>
+      markers.filter((marker) => existsSync(join(folder, marker))),
+    );
   }
 }

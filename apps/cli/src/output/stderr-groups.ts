@@ -58,8 +58,7 @@ export class StderrGroups {
     }
     const item = findItem(line);
     const key = `${source.part} ${source.attempt} ${item}`;
-    const group = this.#groups.get(key) ?? { source, item, held: [], count: 0 };
-    this.#groups.set(key, group);
+    const group = this.#groups.getOrInsert(key, { source, item, held: [], count: 0 });
     group.count += 1;
     if (group.count <= stderrLimits.linesPerItemMax) {
       this.#count += 1;

@@ -30,8 +30,7 @@ export class RequestPipe implements PipeTransform<RawRequest> {
     const { http, bodyBytesMax = bodyBytesDefault } = operation;
     // The bus validates every message with the same schema.
     if (context.getType() !== 'http' || http === undefined) return context.switchToRpc().getData();
-    const parts = this.#parts.get(http) ?? splitRequest(http, operation);
-    this.#parts.set(http, parts);
+    const parts = this.#parts.getOrInsertComputed(http, () => splitRequest(http, operation));
     const request = context.switchToHttp().getRequest<Request>();
     const path = parseTexts(parts.inPath, readPath(parts, request), 'the path');
     const query = parseTexts(parts.place === 'query' ? parts.others : noFields, readQuery(parts, request), 'the query');

@@ -47,10 +47,6 @@ export function getOrCreate<K, V>(
  * the cost does not depend on the number of open pages.
  */
 export function convertOnce<T extends object, R>(convert: (value: T) => R): (value: T) => R {
-  const results = new WeakMap<T, { readonly result: R }>();
-  return (value) => {
-    const known = results.get(value) ?? { result: convert(value) };
-    results.set(value, known);
-    return known.result;
-  };
+  const results = new WeakMap<T, R>();
+  return (value) => results.getOrInsertComputed(value, convert);
 }

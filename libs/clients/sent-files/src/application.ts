@@ -98,10 +98,8 @@ class Project {
     return [...new Set(own.map((path) => join(this.#root, relative(this.#root, dirname(path)).split(sep)[0]!)))];
   }
 
-  async listModules(tree: string): Promise<string[]> {
-    const found: string[] = [];
-    for await (const path of this.#walk(tree)) found.push(path);
-    return found;
+  listModules(tree: string): Promise<string[]> {
+    return Array.fromAsync(this.#walk(tree));
   }
 
   /** Reads the folders that the worker will see. Returns the companions of the modules, and the patterns for what is missing there. */

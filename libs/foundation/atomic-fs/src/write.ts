@@ -59,12 +59,8 @@ export async function moveIntoPlace(from: string, to: string): Promise<void> {
 }
 
 async function writeFlushed(path: string, content: Content, mode: number, owner?: Owner): Promise<void> {
-  const file = await open(path, 'wx', mode);
-  try {
-    if (owner !== undefined && process.getuid?.() === 0) await file.chown(owner.uid, owner.gid);
-    await writeFile(file, content);
-    await file.sync();
-  } finally {
-    await file.close();
-  }
+  await using file = await open(path, 'wx', mode);
+  if (owner !== undefined && process.getuid?.() === 0) await file.chown(owner.uid, owner.gid);
+  await writeFile(file, content);
+  await file.sync();
 }

@@ -19,12 +19,8 @@ export async function* readChunks(file: FileHandle, from: number, to: number): A
 
 /** Like {@link readChunks}, but opens the file, and reads it up to its end. */
 export async function* readFileChunks(path: string | Buffer, from = 0): AsyncGenerator<Uint8Array, void> {
-  const file = await open(path);
-  try {
-    yield* readChunks(file, from, Infinity);
-  } finally {
-    await file.close();
-  }
+  await using file = await open(path);
+  yield* readChunks(file, from, Infinity);
 }
 
 interface Hashed {

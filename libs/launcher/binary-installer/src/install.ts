@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { appendFile, chmod, mkdir, mkdtemp, readdir, rename, rm, stat, writeFile } from 'node:fs/promises';
+import { appendFile, chmod, mkdir, mkdtempDisposable, readdir, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { flushFolder, flushTree } from '@das/atomic-fs';
@@ -31,13 +31,9 @@ export async function installPins(pins: readonly Pin[], folder: string, options:
   try {
     await createFolder(folder);
     await removeOldDrafts(folder);
-    const drafts = await mkdtemp(join(folder, draftPrefix));
-    try {
-      await fillDrafts(pins, drafts, options);
-      for (const pin of pins) await publish(pin, join(drafts, pin.id), folder);
-    } finally {
-      await rm(drafts, { recursive: true, force: true });
-    }
+    await using drafts = await mkdtempDisposable(join(folder, draftPrefix));
+    await fillDrafts(pins, drafts.path, options);
+    for (const pin of pins) await publish(pin, join(drafts.path, pin.id), folder);
   } catch (thrown) {
     options.signal?.throwIfAborted();
     throw await explainFailure(thrown, pins, folder);

@@ -71,9 +71,7 @@ const tokens = new WeakMap<ProviderClass, symbol>();
 
 /** Returns the injection token of `Jobs<Provider>`, for `inject` of a factory, or to replace it in a test. */
 export function getJobsToken(provider: ProviderClass): symbol {
-  const token = tokens.get(provider) ?? Symbol(`Jobs<${provider.name}> (see DasModule.registerPool)`);
-  tokens.set(provider, token);
-  return token;
+  return tokens.getOrInsertComputed(provider, () => Symbol(`Jobs<${provider.name}> (see DasModule.registerPool)`));
 }
 
 /**

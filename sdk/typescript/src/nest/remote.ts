@@ -20,9 +20,7 @@ const tokens = new WeakMap<ProviderClass, symbol>();
 
 /** Returns the injection token of `Remote<Provider>`, for `inject` of a factory, or to replace it in a test. */
 export function getRemoteToken(provider: ProviderClass): symbol {
-  const token = tokens.get(provider) ?? Symbol(`Remote<${provider.name}> (see DasModule.registerPool)`);
-  tokens.set(provider, token);
-  return token;
+  return tokens.getOrInsertComputed(provider, () => Symbol(`Remote<${provider.name}> (see DasModule.registerPool)`));
 }
 
 /**

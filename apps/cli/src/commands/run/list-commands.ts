@@ -12,8 +12,7 @@ export async function keepPipe(upload: Upload | undefined, { sample }: ItemPlan)
   if (upload === undefined || !isReadOnce(upload) || !hasListedItems(upload) || sample !== undefined) return upload;
   const parts = [];
   for (const part of upload.parts) {
-    const chunks: Uint8Array[] = [];
-    for await (const chunk of part.open()) chunks.push(chunk);
+    const chunks = await Array.fromAsync(part.open());
     parts.push({ ...part, open: () => Readable.from(chunks) });
   }
   upload.close?.();

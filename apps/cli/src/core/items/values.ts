@@ -75,8 +75,7 @@ async function takeLine(batches: Batches<string>): Promise<{ line: string; batch
 export async function collectLists(sources: readonly Source[], options: ItemOptions): Promise<List[]> {
   const lists: List[] = [];
   for (const { batches, isLinked } of sources) {
-    const parts: Array<readonly string[]> = [];
-    for await (const lines of selectLines(batches, options)) parts.push(lines);
+    const parts = await Array.fromAsync(selectLines(batches, options));
     lists.push({ lines: parts.flat(), isLinked });
   }
   return lists;

@@ -143,8 +143,7 @@ export class AlertRegistry {
   #addProblem(key: string, { since, ...facts }: Problem, now: EpochMs): Alert | undefined {
     const active = this.#active.get(key);
     if (active !== undefined) return renewAlert(active, facts.text, now);
-    const firstSeen = this.#candidates.get(key) ?? now;
-    this.#candidates.set(key, firstSeen);
+    const firstSeen = this.#candidates.getOrInsert(key, now);
     if (now - firstSeen < alertRules[facts.code].beginAfterMs) return undefined;
     this.#candidates.delete(key);
     const start = since ?? firstSeen;

@@ -149,9 +149,7 @@ export class DryRun {
 
   #inspect(path: string): ReturnType<Disk['inspect']> {
     if (this.#inspections.size >= inspectionsMax) throw fallBack('changes too many files at once', path);
-    const found = this.#inspections.get(path) ?? this.disk.inspect(path);
-    this.#inspections.set(path, found);
-    return found;
+    return this.#inspections.getOrInsertComputed(path, () => this.disk.inspect(path));
   }
 }
 

@@ -159,8 +159,7 @@ export class NamedFiles {
     const suffix = rest.at(-1);
     if (suffix === undefined) return [path];
     const folder = dirname(path);
-    const names = this.#listings.get(folder) ?? tryOr(() => readdirSync(folder), []);
-    this.#listings.set(folder, names);
+    const names = this.#listings.getOrInsertComputed(folder, () => tryOr(() => readdirSync(folder), []));
     const matches = names.filter((name) => name.startsWith(prefix) && name.endsWith(suffix));
     return matches
       .sort()

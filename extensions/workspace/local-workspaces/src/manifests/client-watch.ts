@@ -34,9 +34,9 @@ export class ClientWatch {
   /** Concurrent calls share one observation, which takes longer than `trustMs` on a busy node. @throws file system errors. */
   observe(manifest: WorkspaceManifest): Promise<Presence> {
     const { key } = manifest;
-    const running = this.#running.get(key) ?? this.#observe(manifest).finally(() => this.#running.delete(key));
-    this.#running.set(key, running);
-    return running;
+    return this.#running.getOrInsertComputed(key, () =>
+      this.#observe(manifest).finally(() => this.#running.delete(key)),
+    );
   }
 
   async #observe({ key, place }: WorkspaceManifest): Promise<Presence> {

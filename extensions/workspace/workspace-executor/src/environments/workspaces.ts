@@ -100,13 +100,11 @@ export class Workspaces implements Environments {
     const { manifests } = this;
     const checked = await this.#check(spec);
     const id = spec.workspace?.id ?? '';
-    const place = this.#places.get(checked) ?? {
+    return this.#places.getOrInsertComputed(checked, () => ({
       ...checked,
       folder: manifests.getJournals(id),
       intents: manifests.getIntents(id),
-    };
-    this.#places.set(checked, place);
-    return place;
+    }));
   }
 
   async #check(spec: JobSpec): Promise<CheckedManifest> {

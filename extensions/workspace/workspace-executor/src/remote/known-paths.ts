@@ -35,9 +35,7 @@ export class KnownPaths {
       this.#bytes = 0;
     }
     const { names } = this.#open(dirname(path));
-    const first = names.get(basename(path)) ?? facts;
-    names.set(basename(path), first);
-    return first;
+    return names.getOrInsert(basename(path), facts);
   }
 
   addListing(path: string, listing: Listing): void {
@@ -51,8 +49,6 @@ export class KnownPaths {
   }
 
   #open(path: string): KnownFolder {
-    const folder = this.#folders.get(path) ?? { names: new Map() };
-    this.#folders.set(path, folder);
-    return folder;
+    return this.#folders.getOrInsertComputed(path, () => ({ names: new Map() }));
   }
 }

@@ -15,8 +15,7 @@ export async function readPartItems(
   from: number,
   items: AsyncIterable<string>,
 ): Promise<PartItems> {
-  const texts: string[] = [];
-  for await (const text of items) texts.push(text);
+  const texts = await Array.fromAsync(items);
   return { from, texts, areFiles: input.kind === 'blocks' && input.files === true };
 }
 

@@ -99,18 +99,14 @@ async function* readPieces(
   change: number,
   { file, ranges }: NonNullable<MountChange['content']>,
 ): AsyncGenerator<Load> {
-  const handle = await open(encodeExactly(file));
-  try {
-    for (const [start, end] of ranges)
-      for (let offset = start; offset < end; offset += fileMessageBytes) {
-        const content = Buffer.allocUnsafe(Math.min(fileMessageBytes, end - offset));
-        const { bytesRead } = await handle.read(content, 0, content.length, offset);
-        if (bytesRead < content.length) throw new Error('a file that an item has written is incomplete');
-        yield { piece: { change, offset, content }, bytes: content.length };
-      }
-  } finally {
-    await handle.close();
-  }
+  await using handle = await open(encodeExactly(file));
+  for (const [start, end] of ranges)
+    for (let offset = start; offset < end; offset += fileMessageBytes) {
+      const content = Buffer.allocUnsafe(Math.min(fileMessageBytes, end - offset));
+      const { bytesRead } = await handle.read(content, 0, content.length, offset);
+      if (bytesRead < content.length) throw new Error('a file that an item has written is incomplete');
+      yield { piece: { change, offset, content }, bytes: content.length };
+    }
 }
 
 /** A part with more written files keeps its worker, because each file needs a descriptor. */

@@ -117,8 +117,6 @@ export class SoftwareIndex {
 
   #once(key: string, ask: () => Promise<unknown>): Promise<unknown> {
     const forget = (): boolean => this.#pending.delete(key);
-    const asking = this.#pending.get(key) ?? ask().then(forget, forget);
-    this.#pending.set(key, asking);
-    return asking;
+    return this.#pending.getOrInsertComputed(key, () => ask().then(forget, forget));
   }
 }

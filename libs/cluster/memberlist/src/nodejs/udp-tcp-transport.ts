@@ -1,4 +1,5 @@
 import { type Socket as UdpSocket, createSocket } from 'node:dgram';
+import { once } from 'node:events';
 import { type Server, type Socket, connect, createServer } from 'node:net';
 import { performance } from 'node:perf_hooks';
 import { formatIp, formatIpV6, parseIp, unmapIpv4 } from '../core/address.js';
@@ -138,15 +139,10 @@ function toAddress(ip: string, port: number): Address | undefined {
   return addr === undefined ? undefined : { addr: unmapIpv4(addr), port };
 }
 
-function listen(host: string, port: number): Promise<Server> {
+async function listen(host: string, port: number): Promise<Server> {
   const server = createServer({ allowHalfOpen: true });
-  return new Promise((resolve, reject) => {
-    server.once('error', reject);
-    server.listen({ host, port }, () => {
-      server.removeListener('error', reject);
-      resolve(server);
-    });
-  });
+  await once(server.listen({ host, port }), 'listening');
+  return server;
 }
 
 function bindUdp(address: string, port: number): Promise<UdpSocket> {

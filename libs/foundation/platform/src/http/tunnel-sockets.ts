@@ -15,7 +15,6 @@ const handles = new Map<string, number>();
 export function getTunnelSocket(folder: string, target: string): string {
   const path = join(folder, target);
   if (Buffer.byteLength(path) <= socketPathBytesMax) return path;
-  const handle = handles.get(folder) ?? openSync(folder, 'r');
-  handles.set(folder, handle);
+  const handle = handles.getOrInsertComputed(folder, () => openSync(folder, 'r'));
   return `${toDescriptorPath(handle)}/${target}`;
 }

@@ -242,9 +242,7 @@ async function connectToBus(
 const handlersByServer = new Map<string, LocalHandlers>();
 
 function getLocalHandlers(url: string): LocalHandlers {
-  const known = handlersByServer.get(url) ?? new LocalHandlers();
-  handlersByServer.set(url, known);
-  return known;
+  return handlersByServer.getOrInsertComputed(url, () => new LocalHandlers());
 }
 
 /**

@@ -145,9 +145,9 @@ export class FolderCache<Facts> {
 
   /** Finds or creates a folder. Concurrent requests for the same folder get the same result. */
   #findShared(digest: string, make: MakeFolder<Facts>): Promise<Entry<Facts>> {
-    const pending = this.#pending.get(digest) ?? this.#find(digest, make).finally(() => this.#pending.delete(digest));
-    this.#pending.set(digest, pending);
-    return pending;
+    return this.#pending.getOrInsertComputed(digest, () =>
+      this.#find(digest, make).finally(() => this.#pending.delete(digest)),
+    );
   }
 
   async #find(digest: string, make: MakeFolder<Facts>): Promise<Entry<Facts>> {

@@ -1,4 +1,4 @@
-import { type FileHandle, mkdtemp, open, rm } from 'node:fs/promises';
+import { type FileHandle, mkdtempDisposable, open } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { getErrorMessage } from '@das/kernel';
@@ -43,12 +43,8 @@ export class UnlinkedFile {
 }
 
 async function createFile(): Promise<FileHandle> {
-  const folder = await mkdtemp(join(tmpdir(), 'das-code-'));
-  try {
-    return await open(join(folder, 'code'), 'wx+', 0o600);
-  } finally {
-    await rm(folder, { recursive: true });
-  }
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'das-code-'));
+  return await open(join(folder.path, 'code'), 'wx+', 0o600);
 }
 
 function explainFailure(cause: unknown): never {

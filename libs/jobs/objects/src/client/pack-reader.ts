@@ -35,9 +35,7 @@ export class PackReader {
       throw new Fault('OBJECT_MISMATCH', `the object ${name.slice(0, 12)}… is a code bundle, not a pack`);
     if (object.bytes > limits.packBytesMax)
       throw new Fault('OBJECT_MISMATCH', `the object ${name.slice(0, 12)}… is too large for a pack`);
-    const pages: Uint8Array[] = [];
-    for await (const page of this.objects.read(object)) pages.push(page);
-    const content = Buffer.concat(pages);
+    const content = Buffer.concat(await Array.fromAsync(this.objects.read(object)));
     deleteOldest(this.#packs.set(name, content), packsKept);
     return content;
   }

@@ -34,13 +34,9 @@ export function digestFile(path: string, bytes: number): Promise<ObjectDigest> {
 }
 
 async function digestInThread(path: string): Promise<ObjectDigest> {
-  const file = await open(path);
-  try {
-    const thread = new Worker(threadSource, { eval: true, workerData: file.fd, execArgv: [], env: {} });
-    return ((await once(thread, 'message')) as [ObjectDigest])[0];
-  } finally {
-    await file.close();
-  }
+  await using file = await open(path);
+  const thread = new Worker(threadSource, { eval: true, workerData: file.fd, execArgv: [], env: {} });
+  return ((await once(thread, 'message')) as [ObjectDigest])[0];
 }
 
 async function digestHere(path: string): Promise<ObjectDigest> {

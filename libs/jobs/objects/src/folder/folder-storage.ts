@@ -76,15 +76,11 @@ export class FolderObjectStorage implements ObjectStorage {
 
   async #write(key: string, page: number, bytes: Uint8Array, flags: number): Promise<void> {
     await this.#checkSpace(bytes.length);
-    const file = await open(this.#getPath(key), constants.O_WRONLY | constants.O_NOFOLLOW | flags, 0o644);
-    try {
-      // The kernel lets root write to a read-only file.
-      if (((await file.stat()).mode & constants.S_IWUSR) === 0)
-        throw new Fault('STORE_UNAVAILABLE', 'the upload of an object has ended; send it again');
-      await writeAt(file, bytes, page * limits.pageBytesMax);
-    } finally {
-      await file.close();
-    }
+    await using file = await open(this.#getPath(key), constants.O_WRONLY | constants.O_NOFOLLOW | flags, 0o644);
+    // The kernel lets root write to a read-only file.
+    if (((await file.stat()).mode & constants.S_IWUSR) === 0)
+      throw new Fault('STORE_UNAVAILABLE', 'the upload of an object has ended; send it again');
+    await writeAt(file, bytes, page * limits.pageBytesMax);
   }
 
   /** Converts errors of the file system to faults. Most of these errors are temporary, for example if a file server is unavailable. */

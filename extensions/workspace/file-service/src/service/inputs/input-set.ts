@@ -294,22 +294,19 @@ export class InputSet {
 
   #describe(path: string): PathFacts {
     this.#spend(this.#facts.has(path) ? 1 : work.inspectionSteps, getParent(path));
-    const facts = this.#facts.get(path) ?? actOn(path, () => this.context.inspector.describe(this.walker, path));
-    this.#facts.set(path, facts);
-    return facts;
+    return this.#facts.getOrInsertComputed(path, () =>
+      actOn(path, () => this.context.inspector.describe(this.walker, path)),
+    );
   }
 
   #listNames(folder: string): readonly string[] {
-    const names = this.#names.get(folder) ?? actOn(folder, () => listNames(this.walker, folder));
-    this.#names.set(folder, names);
-    return names;
+    return this.#names.getOrInsertComputed(folder, () => actOn(folder, () => listNames(this.walker, folder)));
   }
 
   /** A search of the whole folder for each item would take quadratic time. */
   #listSimilar(folder: string, stem: string): readonly string[] {
     const toKey = (name: string): string => name.split('.', 1)[0]!;
-    const index = this.#stems.get(folder) ?? Map.groupBy(this.#listNames(folder), toKey);
-    this.#stems.set(folder, index);
+    const index = this.#stems.getOrInsertComputed(folder, () => Map.groupBy(this.#listNames(folder), toKey));
     return index.get(toKey(stem)) ?? [];
   }
 }
