@@ -1,11 +1,6 @@
 import { formatDuration } from '@das/kernel';
 
-/** Formats a number with separators: `12,345`. */
-export const formatNumber = (value: number): string => Math.round(value).toLocaleString('en');
-
-/** Formats a number of things: `1 item`, `2,000 items`. */
-export const formatCount = (value: number, what: string): string =>
-  `${formatNumber(value)} ${what}${value === 1 ? '' : 's'}`;
+export { formatCount, formatNumber } from '@das/kernel';
 
 /** Formats a measured time of a part. Times of less than a second are in milliseconds. */
 export const formatShortTime = (ms: number): string => (ms < 1_000 ? `${Math.round(ms)} ms` : formatDuration(ms));

@@ -1,4 +1,5 @@
 import { type ComponentProps, type ReactNode, useEffect, useId, useState } from 'react';
+import { succeeds } from '@das/kernel';
 import { RequestError } from '../api.js';
 import styles from './ui.module.css';
 
@@ -96,10 +97,7 @@ export function CopyButton({ text, label, className }: CopyProps) {
   }, [isCopied]);
   const copy = async (): Promise<void> => {
     const clipboard = navigator.clipboard as Clipboard | undefined;
-    const isDone = await (clipboard?.writeText(text).then(
-      () => true,
-      () => false,
-    ) ?? Promise.resolve(false));
+    const isDone = clipboard !== undefined && (await succeeds(clipboard.writeText(text)));
     setCopied(isDone || copySelected(text));
   };
   return (

@@ -7,7 +7,6 @@ export { isNotedVariable, isSessionVariable } from './core/environment/session-v
 export {
   type PrivateVariables,
   type VariableDecision,
-  type VariableDecisions,
   type VariableJob,
   findPrivateVariables,
   formatDecisions,

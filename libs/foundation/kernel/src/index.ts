@@ -17,6 +17,7 @@ export {
 } from './time.js';
 export { formatAddress, redactUrls, toDescriptorPath, toLocalHost, trimTrailingSlashes } from './address.js';
 export { createValueError, parseInteger } from './arguments.js';
+export { calculateCrc } from './crc.js';
 export { createRng } from './random.js';
 export { removeDuplicates } from './duplicates.js';
 export { deleteOldest } from './oldest.js';

@@ -2,7 +2,7 @@ import { renameSync } from 'node:fs';
 import { chmod, lstat, mkdir, readdir, rm, stat, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
 import process from 'node:process';
-import { type Clock, getErrorMessage } from '@das/kernel';
+import { type Clock, getErrorMessage, ignoreMissing } from '@das/kernel';
 import { chooseEvictions } from '../core/eviction.js';
 
 /** The options of a {@link FolderCache} that are the same for all kinds of folders. */
@@ -222,8 +222,7 @@ export class FolderCache<Facts> {
       renameSync(this.#getPath(digest), aside);
       return aside;
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
-      return undefined;
+      return ignoreMissing(error);
     }
   }
 

@@ -5,7 +5,7 @@
  * notices a file that was truncated between two records.
  */
 import { type ItemEnding, type Range, includesItem } from '@das/contracts';
-import { tryOr } from '@das/kernel';
+import { tryOr, calculateCrc } from '@das/kernel';
 
 /** The first record. The executor writes it. */
 export interface JournalHead {
@@ -48,18 +48,6 @@ export interface Journal {
 }
 
 const lastLine = '.\n';
-
-const crcTable = Int32Array.from({ length: 256 }, (_, byte) => {
-  let crc = byte;
-  for (let bit = 0; bit < 8; bit += 1) crc = (crc >>> 1) ^ (crc & 1 ? 0xedb88320 : 0);
-  return crc;
-});
-
-function calculateCrc(text: string): string {
-  let crc = -1;
-  for (let at = 0; at < text.length; at += 1) crc = (crc >>> 8) ^ crcTable[(crc ^ text.charCodeAt(at)) & 0xff]!;
-  return (~crc >>> 0).toString(16).padStart(8, '0');
-}
 
 function formatLine(record: JournalRecord): string {
   const escape = (char: string): string => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`;

@@ -1,4 +1,4 @@
-import type { NodeId } from '@das/kernel';
+import { type NodeId, calculateCrc } from '@das/kernel';
 import type { Vote } from './types.js';
 
 /**
@@ -17,13 +17,13 @@ const line = /^(das-vote-1 (\d{1,16}) (\d{1,16}) ([A-Za-z0-9_-]{1,64}|\.)) ([0-9
 /** Returns one line of text: format, number of the write, round, vote (`.`: none), checksum. */
 export function encodeSlot({ vote, n }: Slot): string {
   const text = `${format} ${n} ${vote.round} ${vote.votedFor ?? '.'}`;
-  return `${text} ${crc32(text)}\n`;
+  return `${text} ${calculateCrc(text)}\n`;
 }
 
 /** Parses the text of a file. Returns undefined if the text is incomplete, damaged or in another format. */
 function decodeSlot(text: string): Slot | undefined {
   const match = line.exec(text);
-  if (match === null || crc32(match[1] as string) !== match[5]) return undefined;
+  if (match === null || calculateCrc(match[1] as string) !== match[5]) return undefined;
   const n = Number(match[2]);
   const round = Number(match[3]);
   if (!Number.isSafeInteger(n) || !Number.isSafeInteger(round)) return undefined;
@@ -44,14 +44,4 @@ export function readSlots(texts: readonly (string | undefined)[]): Slot | 'empty
 export function mayFollow(last: Vote, next: Vote): boolean {
   if (next.round !== last.round) return next.round > last.round;
   return last.votedFor === undefined || last.votedFor === next.votedFor;
-}
-
-/** Returns the CRC-32 (IEEE 802.3) of ASCII text as eight hexadecimal digits. */
-function crc32(text: string): string {
-  let crc = 0xffffffff;
-  for (let i = 0; i < text.length; i += 1) {
-    crc ^= text.charCodeAt(i);
-    for (let bit = 0; bit < 8; bit += 1) crc = (crc >>> 1) ^ (crc & 1 ? 0xedb88320 : 0);
-  }
-  return ((crc ^ 0xffffffff) >>> 0).toString(16).padStart(8, '0');
 }
