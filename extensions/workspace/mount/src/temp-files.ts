@@ -13,12 +13,8 @@ const isCache = (name: string): boolean => cachePatterns.some((pattern) => patte
  */
 export async function findLeftover(folder: string): Promise<string | undefined> {
   // The name reaches the submitter, so a link must not lead to another folder of the node.
-  const handle = await open(folder, constants.O_DIRECTORY | constants.O_NOFOLLOW).catch(() => undefined);
+  await using handle = await open(folder, constants.O_DIRECTORY | constants.O_NOFOLLOW).catch(() => undefined);
   if (handle === undefined) return '';
-  try {
-    for await (const { name } of await opendir(toDescriptorPath(handle.fd))) if (!isCache(name)) return name;
-    return undefined;
-  } finally {
-    await handle.close();
-  }
+  for await (const { name } of await opendir(toDescriptorPath(handle.fd))) if (!isCache(name)) return name;
+  return undefined;
 }

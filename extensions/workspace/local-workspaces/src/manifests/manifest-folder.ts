@@ -202,19 +202,16 @@ export class ManifestFolder {
 
   async #readJson(manifestState: ManifestState, id: string): Promise<unknown> {
     const flags = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
-    const file = await open(this.#getFile(manifestState, id), flags).catch((error: NodeJS.ErrnoException) => {
+    await using file = await open(this.#getFile(manifestState, id), flags).catch((error: NodeJS.ErrnoException) => {
       if (!['ENOENT', 'EACCES', 'ENOTDIR', 'ELOOP'].includes(error.code ?? '')) throw error;
+      return undefined;
     });
     if (file === undefined) return undefined;
-    try {
-      const [stats, folder] = await Promise.all([file.stat(), stat(this.#getFolder(manifestState))]);
-      if (!stats.isFile() || !isOwn(stats, 0o077) || !isOwn(folder, 0o022)) return undefined;
-      const text = await file.readFile('utf8');
-      // The message of a syntax error would quote the text, which contains secrets.
-      return tryOr((): unknown => JSON.parse(text), undefined);
-    } finally {
-      await file.close();
-    }
+    const [stats, folder] = await Promise.all([file.stat(), stat(this.#getFolder(manifestState))]);
+    if (!stats.isFile() || !isOwn(stats, 0o077) || !isOwn(folder, 0o022)) return undefined;
+    const text = await file.readFile('utf8');
+    // The message of a syntax error would quote the text, which contains secrets.
+    return tryOr((): unknown => JSON.parse(text), undefined);
   }
 }
 

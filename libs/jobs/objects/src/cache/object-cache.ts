@@ -111,18 +111,14 @@ export class ObjectCache {
 
   async #download(object: StoredObject, path: string, onWritten: (bytes: number) => void): Promise<string> {
     const hash = createHash('sha256');
-    const file = await open(path, 'wx', 0o444);
-    try {
-      for await (const page of this.options.objects.read(object)) {
-        hash.update(page);
-        await file.writeFile(page);
-        onWritten(page.length);
-        releasePage(page);
-      }
-      await file.chmod(0o444);
-    } finally {
-      await file.close();
+    await using file = await open(path, 'wx', 0o444);
+    for await (const page of this.options.objects.read(object)) {
+      hash.update(page);
+      await file.writeFile(page);
+      onWritten(page.length);
+      releasePage(page);
     }
+    await file.chmod(0o444);
     return hash.digest('hex');
   }
 
