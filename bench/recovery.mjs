@@ -166,7 +166,8 @@ async function recover(bus, term) {
   /** @type {TypedServiceBus} */
   const counting = Object.assign(Object.create(bus), { request });
   const log = { debug() {}, info() {}, warn: console.warn, error: console.error };
-  const context = { bus: counting, clock, node, log, events: new MemoryEventLog(), metrics: new MetricsService() };
+  const metrics = new MetricsService();
+  const context = { bus: counting, clock, node, log, events: new MemoryEventLog(), metrics, extension: undefined };
   const before = heap();
   const scheduler = new SchedulerShell(context, term, defaultAssignerConfig, Infinity, () => undefined);
   const from = performance.now();
