@@ -21,8 +21,8 @@ export class NodeController {
   ) {}
 
   @HandlesRequest(countFreeSlots)
-  countFreeSlots({ warmFor }: RequestOf<typeof countFreeSlots>): ReplyOf<typeof countFreeSlots> {
-    return { free: this.node.countFreeSlots(warmFor) };
+  countFreeSlots({ warmFor, place }: RequestOf<typeof countFreeSlots>): ReplyOf<typeof countFreeSlots> {
+    return { free: this.node.countFreeSlots(warmFor, place) };
   }
 
   @HandlesRequest(drainNode)

@@ -1,5 +1,5 @@
 import process from 'node:process';
-import { type BodyOf, stopGraceMs, type workersExpected } from '@das/contracts';
+import { type BodyOf, type Place, stopGraceMs, type workersExpected } from '@das/contracts';
 import { countFreeSlots, heartbeatMs } from '@das/executor-core';
 import { type Cancel, type Clock, type JobId, withTimeout } from '@das/kernel';
 import { CLOCK, DESCRIBE_NODE, LOGGER, type Logger, type ServiceContext } from '@das/platform';
@@ -110,9 +110,9 @@ export class NodeService implements OnApplicationBootstrap {
    * Returns the number of free slots. Returns 0 for a drained node, although commands that run once and name this node can still use its
    * slots.
    */
-  countFreeSlots(warmFor?: JobId): number {
+  countFreeSlots(warmFor?: JobId, place?: Place): number {
     const isCold = warmFor !== undefined && !this.retention.isWarmFor(warmFor);
-    return this.isDrained || isCold ? 0 : countFreeSlots(this.shell.state);
+    return this.isDrained || isCold ? 0 : countFreeSlots(this.shell.state, place);
   }
 
   /** Lets the running items finish for a short time, and returns the other attempts to the leader. Does nothing after a failed start. */

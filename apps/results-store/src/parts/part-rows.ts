@@ -34,7 +34,7 @@ const keyColumns = sql`p.job_no, p.generation, p.kind, p.from_item, p.to_item, p
 
 /** The columns of {@link OpenPartEntity}, for a statement that calls the table `p`. */
 export const openPartColumns = sql`${keyColumns}, p.attempts, p.staged, p.avoid, p.not_before, p.returns, p.needs_memory,
-  p.had_speculative_attempt, p.repeat, p.pin, p.last_remote_use`;
+  p.runs_alone, p.had_speculative_attempt, p.repeat, p.pin, p.last_remote_use`;
 /** The columns of {@link PartEntity}, for a statement that calls the table `p`. */
 export const endedPartColumns = sql`${keyColumns}, p.attempts, p.state, p.busy_ms, p.fatal, p.failure,
   p.slot, p.queued_ms, p.start_ms, p.fetch_ms, p.assigned_at, p.ran_ms`;
@@ -75,6 +75,7 @@ export function fromOpenPartRow(row: OpenPartEntity): StoredPart {
     notBefore: row.not_before,
     returns: row.returns,
     needsMemory: row.needs_memory,
+    runsAlone: row.runs_alone,
     hadSpeculativeAttempt: row.had_speculative_attempt,
     repeat: row.repeat || undefined,
     pin: row.pin === '' ? undefined : (JSON.parse(row.pin) as Pin),
@@ -169,6 +170,7 @@ export const toOpenPartJson = (job: JobKey, part: StoredPart) => ({
   not_before: part.notBefore ?? 0,
   returns: part.returns ?? 0,
   needs_memory: part.needsMemory ?? false,
+  runs_alone: part.runsAlone ?? false,
   had_speculative_attempt: part.hadSpeculativeAttempt ?? false,
   repeat: part.repeat ?? '',
   pin: JSON.stringify(part.pin) ?? '',
@@ -209,11 +211,11 @@ function toAttemptsJson(attempts: readonly StoredAttempt[]) {
 
 type OpenRows = readonly ReturnType<typeof toOpenPartJson>[];
 const openRecord = `${keyRecord}, attempts text, avoid text, not_before bigint, returns int, needs_memory boolean,
-  had_speculative_attempt boolean, repeat text, pin text, last_remote_use text`;
+  runs_alone boolean, had_speculative_attempt boolean, repeat text, pin text, last_remote_use text`;
 const endedRecord = `${keyRecord}, attempts text, state smallint, busy_ms real, fatal boolean, failure text,
   slot smallint, queued_ms smallint, start_ms smallint, fetch_ms smallint, assigned_at bigint, ran_ms int`;
 const openInsertColumns = sql`job_no, generation, kind, from_item, to_item, tries, attempts, avoid, not_before, returns, needs_memory,
-  had_speculative_attempt, repeat, pin, last_remote_use`;
+  runs_alone, had_speculative_attempt, repeat, pin, last_remote_use`;
 const endedInsertColumns = sql`job_no, generation, kind, from_item, to_item, tries, attempts, state, busy_ms, fatal, failure,
   slot, queued_ms, start_ms, fetch_ms, assigned_at, ran_ms`;
 

@@ -21,6 +21,7 @@ export class OpenPartEntity extends PartKeyEntity {
   @Column('bigint') not_before!: number;
   @Column('int') returns!: number;
   @Column('boolean') needs_memory!: boolean;
+  @Column('boolean') runs_alone!: boolean;
   @Column('boolean') had_speculative_attempt!: boolean;
   @Column('text') repeat!: '' | RepeatCause;
   /** JSON; empty without a pin. */

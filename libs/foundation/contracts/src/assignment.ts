@@ -2,8 +2,13 @@ import { z } from 'zod';
 import { partKindSchema } from './job.js';
 import { attemptRefSchema } from './store/attempt.js';
 import { remoteUseSchema, exitCodeSchema } from './values/remote/stored-fit.js';
-import { count } from './values/ids.js';
+import { count, digestSchema } from './values/ids.js';
 import { limits } from './values/limits.js';
+
+export const placeSchema = z.object({
+  key: digestSchema.describe('the worker key'),
+  perWorker: z.int().min(2).describe('number of places in one worker'),
+});
 
 /** The share of its node that an attempt occupies while it runs. */
 export const occupied = {
@@ -30,6 +35,9 @@ const assigned = attemptRefSchema.extend({
   /** Number of items of the job. Omitted until the number is final. The script's `gather` gets it as `len(results)`. */
   items: count('number of items').optional(),
   ...occupied,
+  place: placeSchema
+    .optional()
+    .describe('the attempt has one item, and shares its worker and its `slots` with other attempts of this kind'),
   mayEndJob: z
     .boolean()
     .optional()

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { aboutSender } from './access/senders.js';
-import { assignmentSchema, occupied } from './assignment.js';
+import { assignmentSchema, occupied, placeSchema } from './assignment.js';
 import { fieldUseSchema } from './parallel/placeholders.js';
 import { pendingOutputSchema } from './values/output/item-output.js';
 import { bundlePathSchema, count, digestSchema, jobIdSchema, nodeIdSchema, partIdSchema } from './values/ids.js';
@@ -54,6 +54,7 @@ export const countFreeSlots = defineNodeOperation(
     warmFor: jobIdSchema
       .optional()
       .describe('count slots only if an idle worker has run this job, which proves that the node can run it'),
+    place: placeSchema.optional().describe('count such places instead, as long as a whole slot is free'),
   }),
   z.object({ free: count('slots without an attempt') }),
   { to: 'worker' },
@@ -237,6 +238,7 @@ export const nodeAttemptSchema = attemptRefSchema.extend({
   remoteProgress: remoteProgressSchema.optional(),
   slots: occupied.slots,
   isExtra: occupied.isExtra,
+  hasPlace: z.boolean().optional().describe('the assignment has `place`'),
   slot: count('number of the slot; omitted for a queued attempt').optional(),
   jobSlot: occupied.jobSlot,
 });

@@ -298,6 +298,7 @@ export const openPartSchema = z.object({
   tries: count('number of earlier failures of its items'),
   avoid: nodeIdSchema.optional().describe('node of the last failure; other nodes are preferred'),
   needsMemory: z.boolean().optional().describe('the item was stopped for memory, so its retry occupies more slots'),
+  runsAlone: z.boolean().optional().describe('the worker of the item has died, so its retry takes no place'),
   returns: count('number of times that a node returned the part unfinished').optional(),
   hadSpeculativeAttempt: z
     .boolean()

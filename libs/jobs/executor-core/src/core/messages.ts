@@ -29,7 +29,7 @@ export function toNodeAttempt(
   { state, assignment, slot }: AttemptEntry,
   progress: Pick<NodeAttempt, 'items' | 'runningMs'> = { items: 0, runningMs: 0 },
 ): NodeAttempt {
-  const { job, generation, part, attempt, slots, isExtra, jobSlot } = assignment;
+  const { job, generation, part, attempt, slots, isExtra, jobSlot, place } = assignment;
   const phase = state === 'queued' || state === 'running' ? state : 'committing';
   return {
     job,
@@ -42,6 +42,7 @@ export function toNodeAttempt(
     slots,
     jobSlot,
     ...(isExtra === true && { isExtra }),
+    ...(place && { hasPlace: true }),
   };
 }
 

@@ -1,3 +1,4 @@
+import { type Place, TakenPlaces } from '@das/contracts';
 import { move } from '@das/kernel';
 import { type AttemptEntry, type AttemptState, attemptTransitions } from './attempt.js';
 import { type ExecutorEffect, type ExecutorState, type Step, countInState, toStep } from './executor-state.js';
@@ -14,14 +15,15 @@ export function startNext(state: ExecutorState): Step {
   const effects: ExecutorEffect[] = [];
   const attempts = new Map(state.attempts);
   const busy = new Set(running.map(({ slot }) => slot));
-  let free = subtract(state, running);
+  const places = new TakenPlaces();
+  let free = subtract(state, running, places);
   let extras = running.filter(isExtra).length;
+  let slot = 0;
   for (const queued of state.attempts.values()) {
     if (queued.state !== 'queued') continue;
-    free = subtract(state, [queued], free);
+    free = subtract(state, [queued], places, free);
     if (!mayStart(queued, free, state.slots - extras)) continue;
     if (isExtra(queued)) extras += 1;
-    let slot = 0;
     while (busy.has(slot)) slot += 1;
     busy.add(slot);
     const attempt = { ...move<AttemptState, AttemptEntry>(attemptTransitions, queued, 'running', 'executor'), slot };
@@ -45,19 +47,29 @@ function mayStart(attempt: AttemptEntry, free: Room, freeExtras: number): boolea
 
 /**
  * Returns the room that is left next to the attempts. An attempt that exceeds the node, which can happen after a restart with other
- * settings, counts as the whole node. So it starts and is rejected, instead of blocking the queue.
+ * settings, counts as the whole node. So it starts and is rejected, instead of blocking the queue. Records their places in `places`.
  */
-function subtract(node: Room, attempts: readonly AttemptEntry[], { slots, gpus }: Room = node): Room {
+function subtract(
+  node: Room,
+  attempts: readonly AttemptEntry[],
+  places: TakenPlaces,
+  { slots, gpus }: Room = node,
+): Room {
   for (const { assignment } of attempts) {
-    slots -= Math.min(assignment.slots ?? 1, node.slots);
+    const { place } = assignment;
+    const needed = Math.min(assignment.slots ?? 1, node.slots);
+    if (place === undefined || places.countSpare(place) === 0) slots -= needed;
+    if (place !== undefined) places.take(place, needed);
     gpus -= Math.min(assignment.gpus ?? 0, node.gpus);
   }
   return { slots, gpus };
 }
 
-/** Returns how many further attempts with one slot would start immediately. */
-export function countFreeSlots(state: ExecutorState): number {
+/** Returns how many further attempts with one slot would start immediately. With `place`, counts places, as long as a whole slot is free. */
+export function countFreeSlots(state: ExecutorState, place?: Place): number {
   if (state.holdFull || state.draining || countInState(state, 'queued') > 0) return 0;
   const running = [...state.attempts.values()].filter((attempt) => attempt.state === 'running');
-  return Math.floor(subtract(state, running).slots);
+  const places = new TakenPlaces();
+  const free = Math.floor(subtract(state, running, places).slots);
+  return place === undefined || free <= 0 ? free : free * place.perWorker + places.countSpare(place);
 }

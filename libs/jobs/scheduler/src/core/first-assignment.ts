@@ -1,4 +1,4 @@
-import { type Assignment, type JobRecord, type OpenPart, type PartKind, isFinalStep } from '@das/contracts';
+import { type Assignment, type JobRecord, type OpenPart, type PartKind, findPlace, isFinalStep } from '@das/contracts';
 
 /** Returns whether the job succeeds when all parts of this kind are committed. */
 export function canEndWith({ state, sealed, spec }: JobRecord, kind: PartKind): boolean {
@@ -12,6 +12,7 @@ export function canEndWith({ state, sealed, spec }: JobRecord, kind: PartKind): 
  */
 export function toFirstAssignment(job: JobRecord, open: OpenPart, lines?: string): Assignment {
   const { part, kind, from, to, tries, lastAttempt: attempt } = open;
+  const place = findPlace(job);
   const common = {
     job: job.spec.job,
     generation: job.generation,
@@ -23,5 +24,5 @@ export function toFirstAssignment(job: JobRecord, open: OpenPart, lines?: string
     ...(job.sealed && { items: job.items }),
     ...(canEndWith(job, kind) && { mayEndJob: true }),
   };
-  return kind === 'map' ? { ...common, kind, lines } : { ...common, kind };
+  return kind === 'map' ? { ...common, kind, lines, ...(place && { place }) } : { ...common, kind };
 }

@@ -121,9 +121,9 @@ export class Scenario {
   }
   listAttempts(node: NodeId): NodeAttempt[] {
     const live = [...(this.state.nodes.get(node)?.live.values() ?? [])];
-    return live.map(({ ref, slots, isExtra }) => ({
+    return live.map(({ ref, slots, isExtra, place }) => ({
       ...ref,
-      slots,
+      ...(place ? { hasPlace: true } : { slots }),
       ...(isExtra && { isExtra }),
       phase: 'running',
       items: 0,

@@ -294,6 +294,7 @@ function createChildren(job: JobFacts, part: StoredPart, request: CommitRequest,
         ...child,
         ...(pauseMs > 0 && { notBefore: now + pauseMs }),
         ...(retry === 'memory' && { needsMemory: true }),
+        ...((retry === 'alone' || part.runsAlone === true) && { runsAlone: true }),
         ...inheritRepeat(part, request.mayHaveEffects === true ? 'retry' : undefined),
       };
     }),
@@ -307,6 +308,7 @@ function createChildren(job: JobFacts, part: StoredPart, request: CommitRequest,
 const createRest = (part: StoredPart, request: CommitRequest, range: UnfinishedRange): StoredPart => ({
   ...createPart(part.kind, range.from, range.to, part.tries),
   ...inheritPin(part, request, range),
+  ...(part.runsAlone === true && { runsAlone: true }),
   ...inheritRepeat(part, range.begun === 'lost' ? 'lost' : undefined),
 });
 

@@ -61,6 +61,8 @@ export interface StoredPart {
   /** End of the pause before a retry (clock of the store, ms). Only open parts keep this field and the next six. */
   readonly notBefore?: number | undefined;
   readonly needsMemory?: boolean | undefined;
+  /** A worker that the item shared with other jobs has died. */
+  readonly runsAlone?: boolean | undefined;
   readonly returns?: number | undefined;
   readonly hadSpeculativeAttempt?: boolean | undefined;
   readonly repeat?: RepeatCause | undefined;
@@ -157,6 +159,7 @@ export function toOpenPart(part: StoredPart, now = Number.POSITIVE_INFINITY): Op
     avoid,
     notBefore = 0,
     needsMemory,
+    runsAlone,
     returns = 0,
     hadSpeculativeAttempt,
     repeat,
@@ -169,6 +172,7 @@ export function toOpenPart(part: StoredPart, now = Number.POSITIVE_INFINITY): Op
   const rest = {
     ...(cooldownMs > 0 && { cooldownMs }),
     ...(needsMemory === true && { needsMemory }),
+    ...(runsAlone === true && { runsAlone }),
     ...(returns > 0 && { returns }),
     ...(hadSpeculativeAttempt === true && { hadSpeculativeAttempt }),
     ...(repeat && { repeat }),

@@ -6,6 +6,7 @@ import { initial } from './migrations/initial.js';
 import { jobMetrics } from './migrations/job-metrics.js';
 import { logOnlyJobs } from './migrations/log-only-jobs.js';
 import { manyJobs } from './migrations/many-jobs.js';
+import { places } from './migrations/places.js';
 import { readableSchema } from './migrations/readable-schema.js';
 import { repeats } from './migrations/repeats.js';
 import { setAsideJobs } from './migrations/set-aside-jobs.js';
@@ -24,6 +25,7 @@ export const migrations: readonly Migration[] = [
   manyJobs,
   repeats,
   setAsideJobs,
+  places,
 ];
 
 /** Returns whether the migrations that have run on a database stop before the last one of 0.3.0. A new database has run none. */

@@ -3,6 +3,7 @@ import { canEndWith } from '../first-assignment.js';
 import { calculateGrownTargetMs, getCutConfig, toBudgetMs } from './capacity/budget.js';
 import { countUsableSlots, needsJobSlots } from './conditions/usable-slots.js';
 import { calculateTargetMs } from './part-size.js';
+import { countAttemptSlots } from './slots.js';
 import type { AssignerState } from './state.js';
 import type { LiveAttempt } from './tracker/tracked-node.js';
 import type { TrackedJob } from './tracker/tracked-job.js';
@@ -61,6 +62,7 @@ function createTimeSlice(state: AssignerState, job: TrackedJob, part: TrackedPar
 
 export function toAssignment(state: AssignerState, job: TrackedJob, part: TrackedPart, live: LiveAttempt): Assignment {
   const { kind, from, to, tries } = part;
+  const slots = live.place ? countAttemptSlots(job, state.nodes.get(live.node)!) : live.slots;
   const common = {
     ...live.ref,
     from,
@@ -68,16 +70,18 @@ export function toAssignment(state: AssignerState, job: TrackedJob, part: Tracke
     tries,
     ...(part.repeat !== undefined && { isRepeat: true }),
     ...(job.record.sealed && { items: job.record.items }),
-    ...(live.slots !== 1 && { slots: live.slots }),
+    ...(slots !== 1 && { slots }),
+    ...(live.place && { place: live.place }),
     ...(live.isExtra && { isExtra: true }),
     ...(needsJobSlots(job) && { jobSlot: live.jobSlot }),
     ...(live.gpus > 0 && { gpus: live.gpus }),
     ...job.extension?.describeAttempt(live).sent,
-    ...((isLast(job, part) || isOfShortJob(state, job, part)) && { mayEndJob: true }),
+    ...((isLast(job, part) || live.place !== undefined || isOfShortJob(state, job, part)) && { mayEndJob: true }),
   };
   if (kind !== 'map') return { ...common, kind };
   const lines = job.input.selectLines(from, to);
   const items = { ...common, kind, ...(lines !== undefined && { lines }) };
+  if (live.place !== undefined) return items;
   return live.isSpeculative
     ? { ...items, isSpeculative: true }
     : { ...items, timeSlice: createTimeSlice(state, job, part) };

@@ -2,7 +2,7 @@ import { type ExecutorHeartbeat, type NodeAttempt, mayOverlap, toAttemptKey, typ
 import type { NodeId } from '@das/kernel';
 import type { AssignerState } from './state.js';
 import type { LiveAttempt, TrackedNode } from './tracker/tracked-node.js';
-import { adoptAttempt, endAttempt, markExtra, mayReturn, resizeAttempt, runsOnce } from './parts.js';
+import { adoptAttempt, endAttempt, markExtra, mayReturn, resizeAttempt, runsOnce, setPlace } from './parts.js';
 import { watchAttempt } from './speculative-attempts.js';
 import { needsJobSlots } from './conditions/usable-slots.js';
 import { findRepair } from './conditions/repairs.js';
@@ -83,9 +83,12 @@ function compareAttempt(state: AssignerState, live: LiveAttempt, reported: NodeA
     state.nodes.setCommitting(live, reported.phase === 'committing');
     live.slot = reported.slot;
     live.usesLocks = reported.usesLocks;
-    resizeAttempt(state, live, reported.slots ?? 1);
+    // A loaded attempt can have borrowed its slot, and another kind of executor may know no places.
+    const job = live.place && reported.hasPlace !== true ? state.jobs.get(live.ref.job) : undefined;
+    if (job !== undefined) setPlace(state, job, live, undefined);
+    if (live.place === undefined) resizeAttempt(state, live, reported.slots ?? 1);
     useRunningAttempt(state, live, reported, now);
-    watchAttempt(state, live, reported, now);
+    if (live.place === undefined) watchAttempt(state, live, reported, now);
     return;
   }
   if (now - live.sentAt < state.config.graceMs + state.detector.lagMs) return;

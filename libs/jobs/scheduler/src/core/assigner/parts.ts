@@ -1,4 +1,4 @@
-import { type CommittedAttempt, type OpenPart, mayOverlap, toAttemptKey } from '@das/contracts';
+import { type CommittedAttempt, type OpenPart, type Place, mayOverlap, toAttemptKey } from '@das/contracts';
 import type { JobId, NodeId } from '@das/kernel';
 import type { AssignerState } from './state.js';
 import type { TrackedJob } from './tracker/tracked-job.js';
@@ -10,7 +10,7 @@ import { forgetReady } from './conditions/ready-jobs.js';
 import { outdateReads } from './conditions/repairs.js';
 import { isPool } from './queues/pool-queue.js';
 import { markEnded } from './repeats.js';
-import { countAttemptSlots } from './slots.js';
+import { countAttemptSlots, divideSlots, findPartPlace } from './slots.js';
 
 /** Adds an open part. If the part is already known, returns the known one unchanged. */
 export function addPart(state: AssignerState, job: TrackedJob, open: PartFacts, now: number): TrackedPart {
@@ -89,6 +89,7 @@ export function addAttempt(
   part.live.set(attempt, live);
   state.nodes.addAttempt(tracked, live);
   job.attempts.add(live);
+  if (source !== 'loan' && !live.isSpeculative) setPlace(state, job, live, findPartPlace(job, part));
   job.extension?.observe({ kind: 'attemptAdded', live, part, source }, now);
   return live;
 }
@@ -100,6 +101,14 @@ export function resizeAttempt(state: AssignerState, live: LiveAttempt, slots: nu
   job.attempts.resize(live, slots);
   state.dirtyJobs.add(live.ref.job);
   state.nodes.recountSlots(live);
+}
+
+/** Lets an attempt take a place, or a whole worker again. For fair shares, the places of a worker divide its slots. */
+export function setPlace(state: AssignerState, job: TrackedJob, live: LiveAttempt, place: Place | undefined): void {
+  if (place === undefined && live.place === undefined) return;
+  const slots = countAttemptSlots(job, state.nodes.get(live.node)!);
+  state.nodes.setPlace(live, place, slots);
+  job.attempts.resize(live, place === undefined ? slots : divideSlots(slots, place));
 }
 
 /** Makes an attempt an extra attempt, which occupies no slot. */

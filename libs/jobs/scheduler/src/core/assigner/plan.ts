@@ -194,7 +194,7 @@ function resend(state: AssignerState, planned: Plan): void {
     // The job slot of a loaded attempt is unknown, and so is whether it had a slot. It ends after the next heartbeat, and its part gets a
     // new one.
     if (live.jobSlot === undefined && (needsJobSlots(job) || mayLackSlot(state, job))) continue;
-    if (live.slots > 0) resizeAttempt(state, live, countAttemptSlots(job, node, part));
+    if (live.slots > 0 && live.place === undefined) resizeAttempt(state, live, countAttemptSlots(job, node, part));
     const { repeat } = markResent(state, job, part, live);
     if (repeat !== undefined) planned.attempts.push({ ...live.ref, node: live.node, repeat });
     addSend(state, planned, job, part, live);

@@ -1,4 +1,4 @@
-import { countNeededSlots, fitsAnySlot, getHostSlots, isWithheld, limits } from '@das/contracts';
+import { type Place, countNeededSlots, findPlace, fitsAnySlot, getHostSlots, isWithheld, limits } from '@das/contracts';
 import type { AssignerState } from './state.js';
 import type { TrackedJob } from './tracker/tracked-job.js';
 import type { TrackedNode } from './tracker/tracked-node.js';
@@ -61,6 +61,16 @@ export function countAttemptSlots(job: TrackedJob, node: TrackedNode, part?: Tra
   const factor = Math.max(2, (all / slots) ** (1 / options.retries));
   return Math.min(all, Math.round(slots * factor ** part.tries));
 }
+
+/** Returns the place that an attempt of the part takes. Without `part`, it is the next part that is cut. */
+export function findPartPlace(job: TrackedJob, part?: TrackedPart): Place | undefined {
+  const needsWorker = part !== undefined && (part.to - part.from > 1 || part.runsAlone || part.needsMemory);
+  return needsWorker ? undefined : findPlace(job.record);
+}
+
+/** Returns the share of one place in the slots of its worker. */
+export const divideSlots = (slots: number, { perWorker }: Place): number =>
+  Math.max(1, Math.floor(slots / perWorker / slotStep)) * slotStep;
 
 /** A retry waits at most this long for more slots (ms). It blocks a node meanwhile, and an item there may never end. */
 const wideWaitMsMax = 600_000;

@@ -1,4 +1,4 @@
-import { getOpenInput } from '@das/contracts';
+import { findPlace, getOpenInput } from '@das/contracts';
 import { canStopBetweenItems } from '../assignments.js';
 import { countUsableSlots } from '../conditions/usable-slots.js';
 import type { Source } from '../extension.js';
@@ -16,6 +16,7 @@ export function countNextItems(
   source: Source = 'slot',
 ): number {
   const { record } = job;
+  if (findPlace(record) !== undefined) return 1;
   const { itemsPerPart, itemsPerSlot } = record.spec.options;
   const { pace = 1, startsSlowly = false } = job.extension?.describeNode(node) ?? {};
   const input = {

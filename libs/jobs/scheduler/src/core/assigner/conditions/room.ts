@@ -1,5 +1,5 @@
 import { countFree, isLoan, type LiveAttempt, type TrackedNode } from '../tracker/tracked-node.js';
-import { countAttemptSlots, countJobSlots, findWorkersMax } from '../slots.js';
+import { countAttemptSlots, countJobSlots, findPartPlace, findWorkersMax } from '../slots.js';
 import type { TrackedJob } from '../tracker/tracked-job.js';
 import type { TrackedPart } from '../tracker/job-parts.js';
 
@@ -17,6 +17,8 @@ export function getCapacityStatus(node: TrackedNode, job: TrackedJob, part: Trac
   const slots = countAttemptSlots(job, node, part);
   if (gpus > 0 && gpus > countFreeGpus(node)) return 'blocked';
   if (hasAllWorkers(job, node) || slots > countHostRoom(job, node)) return 'blocked';
+  const place = findPartPlace(job, part);
+  if (place !== undefined && node.places.countSpare(place) > 0) return 'fits';
   if (countFree(node) >= slots) return lacksMemory(node, job) ? 'full' : 'fits';
   const wideSlots = slots <= 1 ? 0 : sumRunning(node, (live) => (live.slots >= slots ? live.slots : 0));
   return wideSlots + slots > node.slots ? 'blocked' : 'full';
@@ -37,7 +39,7 @@ export const countFreeGpus = (node: TrackedNode): number => node.gpus - sumRunni
 /** Returns the memory of the node that no running attempt has reserved (bytes). A loan has only the reservation of its lender. */
 export const countUnreservedBytes = (node: TrackedNode): number =>
   (node.workerMemoryBytes ?? Number.MAX_SAFE_INTEGER) -
-  sumRunning(node, (live) => (isLoan(live) ? 0 : live.memoryBytes));
+  sumRunning(node, (live) => (isLoan(live) ? 0 : live.memoryBytes / (live.place?.perWorker ?? 1)));
 
 /** Free slots stand for free memory, unless extra attempts have reserved it. */
 function lacksMemory(node: TrackedNode, job: TrackedJob): boolean {

@@ -12,6 +12,8 @@ export interface TrackedPart {
   avoid: NodeId | undefined;
   /** The item was stopped for memory, so its retry gets more slots. */
   needsMemory: boolean;
+  /** A worker that the item shared with other jobs has died, so its retry takes no place. */
+  readonly runsAlone: boolean;
   /** End of the wait for these slots. */
   wideUntil?: number;
   /** Number of times that a node returned the part unfinished. */
@@ -50,6 +52,7 @@ export class JobParts extends Table<PartId, TrackedPart> {
       tries: open.tries,
       avoid: open.avoid,
       needsMemory: open.needsMemory === true,
+      runsAlone: open.runsAlone === true,
       returned: open.returns ?? 0,
       hadSpeculativeAttempt: open.hadSpeculativeAttempt === true,
       lastAttempt: open.lastAttempt ?? 0,

@@ -1,4 +1,4 @@
-import { type ExecutorHeartbeat, confinesWorkers, toAttemptKey, toLabelledNode } from '@das/contracts';
+import { type ExecutorHeartbeat, type Place, confinesWorkers, toAttemptKey, toLabelledNode } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import { NodeQueue } from './node-queue.js';
 import { Table } from './table.js';
@@ -68,6 +68,15 @@ export class NodeTable extends Table<NodeId, TrackedNode> {
     this.get(live.node)?.extras.add(live);
   }
 
+  /** `slots` is the number of slots of the worker that has the place. */
+  setPlace(live: LiveAttempt, place: Place | undefined, slots = 1): void {
+    const node = this.get(live.node);
+    if (live.place !== undefined) node?.places.release(live.place);
+    live.place = place;
+    if (place !== undefined) node?.places.take(place, slots);
+    this.recountSlots(live);
+  }
+
   /** Must be called when the number of slots that an attempt uses has changed. */
   recountSlots(live: LiveAttempt): void {
     const node = this.get(live.node);
@@ -76,6 +85,7 @@ export class NodeTable extends Table<NodeId, TrackedNode> {
 
   deleteAttempt(live: LiveAttempt): void {
     const node = this.get(live.node);
+    if (live.place !== undefined) this.setPlace(live, undefined);
     if (node?.live.delete(toAttemptKey(live.ref)) === true) this.rooms.markChanged(node);
     node?.extras.delete(live);
     this.liveAttempts -= 1;

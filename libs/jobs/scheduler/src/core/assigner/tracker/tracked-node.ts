@@ -1,4 +1,4 @@
-import { type AttemptRef, type LabelledNode, toLabelledNode } from '@das/contracts';
+import { type AttemptRef, type LabelledNode, type Place, TakenPlaces, toLabelledNode } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import { NodeReports } from './node-reports.js';
 
@@ -24,6 +24,8 @@ export interface LiveAttempt {
   committing: boolean;
   /** Number of slots that the attempt occupies. It is 0 in a slot that another job has lent, and for an extra attempt. */
   slots: number;
+  /** If set, the attempt shares a worker with other jobs, and `slots` is its share of that worker's slots. */
+  place?: Place | undefined;
   /** The attempt of a pool runs in addition to those in the slots of its node (ADR 4). */
   isExtra: boolean;
   /** See {@link JobAttempts}. */
@@ -71,6 +73,7 @@ export class TrackedNode extends NodeCapacity {
   readonly live = new Map<string, LiveAttempt>();
   /** The extra attempts among them. */
   readonly extras = new Set<LiveAttempt>();
+  readonly places = new TakenPlaces();
   /** The result of `countOpen`. Undefined after a change of the node. */
   open: number | undefined;
   readonly reports: NodeReports;
@@ -98,10 +101,12 @@ const committingMax = 100;
 /** Returns the number of slots that the attempts of the node use. */
 export const countOpen = (node: TrackedNode): number => (node.open ??= sumOpen(node));
 
-function sumOpen({ live, slots }: TrackedNode): number {
-  let open = 0;
+function sumOpen({ live, slots, places }: TrackedNode): number {
+  let open = places.slots;
+  if (places.count === live.size) return open;
   let committing = 0;
   for (const attempt of live.values()) {
+    if (attempt.place !== undefined) continue;
     if (attempt.committing) committing += 1;
     else open += attempt.slots;
   }
@@ -116,4 +121,4 @@ export const getSlotBytes = ({ workerMemoryBytes = 0, slots }: TrackedNode): num
   Math.floor(workerMemoryBytes / Math.max(1, slots));
 
 /** Returns whether the node can receive a part. */
-export const hasRoom = (node: TrackedNode): boolean => !node.draining && countFree(node) > 0;
+export const hasRoom = (node: TrackedNode): boolean => !node.draining && (countFree(node) > 0 || node.places.hasSpare);
