@@ -1,6 +1,6 @@
 export { type AttemptEntry, type AttemptKey, toAttemptKey } from './core/attempt.js';
 export { attemptsMax, step } from './core/executor.js';
-export { countFreeSlots } from './core/slots.js';
+export { countFreeSlots, countSlotsForPlaces } from './core/slots.js';
 export {
   type ExecutorEffect,
   type ExecutorEvent,

@@ -26,7 +26,10 @@ export const executorMutants: Readonly<Record<string, Mutant>> = {
     directed: directed.lowerTermAfterARestart,
   },
   'an ended attempt may start again': {
-    mutation: changeInput((state, event) => [event.kind === 'assigned' ? { ...state, ended: [] } : state, event]),
+    mutation: changeInput((state, event) => [
+      event.kind === 'assigned' ? { ...state, ended: new Set() } : state,
+      event,
+    ]),
     seedsMax: 60,
   },
   'an executor counts every attempt as one slot': {
@@ -48,7 +51,7 @@ export const executorMutants: Readonly<Record<string, Mutant>> = {
     directed: directed.endIsAskedAgain,
   },
   'the kept items of a divided part run next to their assigned attempt': {
-    mutation: changeInput((state, event) => [event.kind === 'divided' ? { ...state, ended: [] } : state, event]),
+    mutation: changeInput((state, event) => [event.kind === 'divided' ? { ...state, ended: new Set() } : state, event]),
     directed: keptAttemptHasEnded,
   },
   'the kept items of a divided part need no slot': {

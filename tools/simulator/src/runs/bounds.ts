@@ -59,7 +59,7 @@ function listBounds(cluster: Cluster, name: string, jobs: number): Bound[] {
     add('assigner unknown attempts of a node', node.reports.unknown.size, jobs * entriesPerJobMax);
   }
   add('executor.attempts', executor?.state.attempts.size, jobs * entriesPerJobMax);
-  add('executor.ended', executor?.state.ended.length, 1_024);
+  add('executor.ended', executor?.state.ended.size, 1_024);
   add('executor runs', executor?.runs.size, executor?.state.attempts.size ?? 0);
   add('gossip members', members?.node.table.size, nodes);
   add('gossip broadcasts', members?.node.queue.length, nodes * 2);

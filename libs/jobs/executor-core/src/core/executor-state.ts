@@ -1,20 +1,20 @@
 import type { Assignment, AttemptRef } from '@das/contracts';
 import type { JobId } from '@das/kernel';
+import { AttemptTable } from './attempt-table.js';
 import type { AttemptEntry, AttemptKey } from './attempt.js';
 
-/** The state of an executor. It is immutable. */
+/** The state of an executor. `step` changes it in place, because a copy for each event would be slow with many attempts. */
 export interface ExecutorState {
   readonly slots: number;
   readonly gpus: number;
   /** The highest known term. Requests with lower terms are rejected. */
-  readonly highestTerm: number;
-  readonly draining: boolean;
+  highestTerm: number;
+  draining: boolean;
   /** If true, the output buffer is full and no attempt starts. */
-  readonly holdFull: boolean;
-  /** The open attempts in the order of their arrival. */
-  readonly attempts: ReadonlyMap<AttemptKey, AttemptEntry>;
+  holdFull: boolean;
+  readonly attempts: AttemptTable;
   /** The keys of recently ended attempts, oldest first. An attempt with one of these keys does not run again. */
-  readonly ended: readonly AttemptKey[];
+  readonly ended: Set<AttemptKey>;
 }
 
 /** With `graceMs`, the attempts commit their finished items. Otherwise their output is discarded. An attempt can decline a take-back. */
@@ -102,14 +102,14 @@ export const createExecutor = (slots: number, highestTerm: number, gpus = 0): Ex
   highestTerm,
   draining: false,
   holdFull: false,
-  attempts: new Map(),
-  ended: [],
+  attempts: new AttemptTable(slots),
+  ended: new Set(),
 });
 
 export const toStep = (state: ExecutorState): Step => ({ state, effects: [], verdict: 'accepted' });
 
-export function countInState(state: ExecutorState, wanted: AttemptEntry['state']): number {
-  let count = 0;
-  for (const attempt of state.attempts.values()) if (attempt.state === wanted) count += 1;
-  return count;
+export function countInState({ attempts }: ExecutorState, wanted: 'queued' | 'running' | 'committing'): number {
+  const queued = attempts.queued.size;
+  const running = attempts.unshared.size + attempts.places.count;
+  return { queued, running, committing: attempts.size - queued - running }[wanted];
 }

@@ -2,7 +2,7 @@ import { type Assignment, endlessGraceMs } from '@das/contracts';
 import type { JobId, PartId } from '@das/kernel';
 import { type AttemptEntry, toAttemptKey } from './attempt.js';
 import { attemptsMax, endedMax, step } from './executor.js';
-import { countFreeSlots } from './slots.js';
+import { countFreeSlots, countSlotsForPlaces } from './slots.js';
 import { type ExecutorEvent, type ExecutorState, countInState, createExecutor } from './executor-state.js';
 
 const job = (name: string): JobId => name as JobId;
@@ -47,37 +47,40 @@ const phases = (state: ExecutorState): string[] =>
   [...state.attempts.values()].map((attempt: AttemptEntry) => `${attempt.assignment.from} ${attempt.state}`);
 
 describe('the executor', () => {
-  const fresh = createExecutor(2, 1);
+  const createFresh = () => createExecutor(2, 1);
 
   it('starts as many attempts as it has slots, in the order of their arrival', () => {
-    const { state, did } = run(fresh, assign(map(0), map(1), map(2)));
+    const { state, did } = run(createFresh(), assign(map(0), map(1), map(2)));
     expect(did).toEqual(['prepare j 0', 'prepare j 1', 'prepare j 2', 'start j 0', 'start j 1']);
     expect(phases(state)).toEqual(['0 running', '1 running', '2 queued']);
   });
 
   it('starts the next attempt while a commit has no reply yet', () => {
-    const { state, did } = run(fresh, assign(map(0), map(1), map(2)), { kind: 'finished', key: key(map(0)) });
+    const { state, did } = run(createFresh(), assign(map(0), map(1), map(2)), { kind: 'finished', key: key(map(0)) });
     expect(did.at(-1)).toBe('start j 2');
     expect(phases(state)).toEqual(['0 committing', '1 running', '2 running']);
   });
 
   it('reports free slots only if a further attempt would start immediately', () => {
-    const { state } = run(fresh, assign(map(0)));
+    const { state } = run(createFresh(), assign(map(0)));
     expect(countFreeSlots(state)).toBe(1);
     expect(countFreeSlots(run(state, assign(map(1), map(2))).state)).toBe(0);
-    expect(countFreeSlots(run(state, { kind: 'bufferChanged', full: true }).state)).toBe(0);
-    expect(countFreeSlots(run(state, { kind: 'draining' }).state)).toBe(0);
+    expect(countFreeSlots(run(createFresh(), { kind: 'bufferChanged', full: true }).state)).toBe(0);
+    expect(countFreeSlots(run(createFresh(), { kind: 'draining' }).state)).toBe(0);
   });
 
   it('gives an attempt the lowest free slot, which it keeps while it commits', () => {
-    const { state } = run(fresh, assign(map(0), map(1), map(2), map(3)), { kind: 'finished', key: key(map(1)) });
+    const { state } = run(createFresh(), assign(map(0), map(1), map(2), map(3)), {
+      kind: 'finished',
+      key: key(map(1)),
+    });
     const slots = [...state.attempts.values()].map(({ slot }) => slot);
     expect(slots).toEqual([0, 1, 1, undefined]);
   });
 
   it('removes an attempt after the reply to its commit', () => {
     const { state } = run(
-      fresh,
+      createFresh(),
       assign(map(0)),
       { kind: 'finished', key: key(map(0)) },
       { kind: 'committed', key: key(map(0)) },
@@ -86,7 +89,7 @@ describe('the executor', () => {
   });
 
   it('accepts a repeated assignment without starting the attempt twice', () => {
-    const { did, verdict } = run(fresh, assign(map(0)), assign(map(0)));
+    const { did, verdict } = run(createFresh(), assign(map(0)), assign(map(0)));
     expect(did).toEqual(['prepare j 0', 'start j 0']);
     expect(verdict).toBe('accepted');
   });
@@ -96,7 +99,7 @@ describe('the executor', () => {
       { kind: 'finished', key: key(map(0)) },
       { kind: 'committed', key: key(map(0)) },
     ];
-    const { did } = run(fresh, assign(map(0)), ...over, assign(map(0)));
+    const { did } = run(createFresh(), assign(map(0)), ...over, assign(map(0)));
     expect(did.at(-1)).toBe(`repeatEnd ${key(map(0))}`);
   });
 
@@ -105,13 +108,13 @@ describe('the executor', () => {
       assign(map(n)),
       { kind: 'returned', key: key(map(n)) },
     ]);
-    const { state } = run(fresh, ...events.flat());
-    expect(state.ended.length).toBe(endedMax);
-    expect(state.ended[0]).toBe(key(map(1)));
+    const { state } = run(createFresh(), ...events.flat());
+    expect(state.ended.size).toBe(endedMax);
+    expect([...state.ended][0]).toBe(key(map(1)));
   });
 
   it('rejects lower terms than the highest one, and saves a higher term before its attempts start', () => {
-    const higher = step(fresh, { kind: 'assigned', term: 5, assignments: [map(0)] });
+    const higher = step(createFresh(), { kind: 'assigned', term: 5, assignments: [map(0)] });
     expect(higher.effects[0]).toEqual({ kind: 'saveTerm', term: 5 });
     const lower = step(higher.state, { kind: 'assigned', term: 4, assignments: [map(1)] });
     expect({ verdict: lower.verdict, state: lower.state, effects: lower.effects }).toEqual({
@@ -138,7 +141,11 @@ describe('the executor', () => {
   });
 
   it('stops attempts at the request of a leader, and fills their slots', () => {
-    const { did } = run(fresh, assign(map(0), map(1), map(2)), { kind: 'stopRequested', term: 1, attempts: [map(0)] });
+    const { did } = run(createFresh(), assign(map(0), map(1), map(2)), {
+      kind: 'stopRequested',
+      term: 1,
+      attempts: [map(0)],
+    });
     expect(did.slice(-2)).toEqual(['stop j 0', 'start j 2']);
   });
 
@@ -146,33 +153,37 @@ describe('the executor', () => {
     [2_000, ['limitWait j 0', 'limitWait j 1', 'finishEarly j 1']],
     [endlessGraceMs, ['finishEarly j 1']],
   ])('limits the wait of started attempts, unless the grace is endless: %d', (graceMs, expected) => {
-    const { state } = run(fresh, assign(map(0), map(1)), { kind: 'finished', key: key(map(0)) });
+    const { state } = run(createFresh(), assign(map(0), map(1)), { kind: 'finished', key: key(map(0)) });
     expect(run(state, { kind: 'stopRequested', term: 1, attempts: [map(0), map(1)], graceMs }).did).toEqual(expected);
   });
 
   it('stops all attempts of an ended job, and no others', () => {
     const other = map(7, { job: job('k') });
     const events = [assign(map(0), map(1), map(2), other), { kind: 'finished', key: key(map(0)) } as const];
-    const { state, did } = run(fresh, ...events, { kind: 'jobEnded', job: job('j') });
+    const { state, did } = run(createFresh(), ...events, { kind: 'jobEnded', job: job('j') });
     expect(did.slice(-4)).toEqual(['stop j 0', 'stop j 1', 'stop j 2', 'start k 7']);
     expect(phases(state)).toEqual(['7 running']);
   });
 
   it('keeps committing attempts of a succeeded job, because their commit may have ended it', () => {
     const events = [assign(map(0), map(1)), { kind: 'finished', key: key(map(0)) } as const];
-    const { state, did } = run(fresh, ...events, { kind: 'jobEnded', job: job('j'), succeeded: true });
+    const { state, did } = run(createFresh(), ...events, { kind: 'jobEnded', job: job('j'), succeeded: true });
     expect(phases(state)).toEqual(['0 committing']);
     expect(did.at(-1)).toBe('stop j 1');
   });
 
   it('stops only earlier generations of a restarted job', () => {
     const again = map(0, { generation: 2 });
-    const { state } = run(fresh, assign(map(0), again), { kind: 'jobEnded', job: job('j'), belowGeneration: 2 });
+    const { state } = run(createFresh(), assign(map(0), again), {
+      kind: 'jobEnded',
+      job: job('j'),
+      belowGeneration: 2,
+    });
     expect([...state.attempts.keys()]).toEqual([key(again)]);
   });
 
   it('starts no attempt while the output buffer is full', () => {
-    const full = run(fresh, { kind: 'bufferChanged', full: true }, assign(map(0)));
+    const full = run(createFresh(), { kind: 'bufferChanged', full: true }, assign(map(0)));
     expect(phases(full.state)).toEqual(['0 queued']);
     expect(run(full.state, { kind: 'bufferChanged', full: false }).did).toEqual(['start j 0']);
   });
@@ -201,12 +212,12 @@ describe('the executor', () => {
 
   it('rejects assignments above its maximum number of attempts', () => {
     const many = Array.from({ length: attemptsMax }, (_, n) => map(n));
-    const { state } = run(fresh, assign(...many));
+    const { state } = run(createFresh(), assign(...many));
     expect(step(state, assign(map(attemptsMax))).verdict).toBe('draining');
   });
 
   it('ignores late events of a stopped attempt', () => {
-    const stopped = run(fresh, assign(map(0)), { kind: 'stopRequested', term: 1, attempts: [map(0)] });
+    const stopped = run(createFresh(), assign(map(0)), { kind: 'stopRequested', term: 1, attempts: [map(0)] });
     const late: ExecutorEvent[] = [
       { kind: 'finished', key: key(map(0)) },
       { kind: 'committed', key: key(map(0)) },
@@ -272,4 +283,14 @@ describe('an extra attempt', () => {
     const attempts = [extra(0, { gpus: 1 }), extra(1, { gpus: 1 }), extra(2)];
     expect(phases(apply(createExecutor(3, 1, 1), assign(...attempts)))).toEqual(['0 running', '1 queued', '2 running']);
   });
+});
+
+it('runs as many items of one worker key as their slots have places, and frees a slot with its last place', () => {
+  const place = { key: 'k', perWorker: 2 };
+  const placed = [0, 1, 2, 3, 4].map((from) => map(from, { place }));
+  const { state } = step(createExecutor(2, 1), assign(...placed, map(5)));
+  const finish = (at: number) => step(state, { kind: 'finished', key: key(placed[at]!) }).effects.length;
+  expect(countInState(state, 'running')).toBe(4);
+  expect([0, 1, 2].map(finish)).toEqual([1, 0, 1]);
+  expect(countSlotsForPlaces(state)).toBe(1);
 });

@@ -1,5 +1,5 @@
 import { type Assignment, endlessGraceMs } from '@das/contracts';
-import { assertNever, move } from '@das/kernel';
+import { assertNever, deleteOldest, move } from '@das/kernel';
 import { type AttemptEntry, type AttemptKey, type AttemptState, toAttemptKey, attemptTransitions } from './attempt.js';
 import {
   type ExecutorEffect,
@@ -16,7 +16,7 @@ export const attemptsMax = 4_096;
 /** Maximum number of ended attempts whose keys are kept. */
 export const endedMax = 1_024;
 
-/** Applies one event. Returns the new state, and the effects in the order in which they must be performed. */
+/** Applies one event. Returns the changed state, and the effects in the order in which they must be performed. */
 export function step(state: ExecutorState, event: ExecutorEvent): Step {
   switch (event.kind) {
     case 'restored':
@@ -36,9 +36,9 @@ export function step(state: ExecutorState, event: ExecutorEvent): Step {
     case 'jobEnded':
       return onJobEnded(state, event);
     case 'bufferChanged':
-      return startNext({ ...state, holdFull: event.full });
+      return startNext(Object.assign(state, { holdFull: event.full }));
     case 'draining':
-      return returnQueued({ ...state, draining: true });
+      return returnQueued(Object.assign(state, { draining: true }));
     case 'drained':
       return returnQueued(state);
     case 'termRead':
@@ -53,67 +53,57 @@ export function step(state: ExecutorState, event: ExecutorEvent): Step {
  * does not assign their parts again.
  */
 function restoreAttempts(state: ExecutorState, assignments: readonly Assignment[]): ExecutorState {
-  const attempts = new Map(state.attempts);
-  for (const assignment of assignments) {
-    const key = toAttemptKey(assignment);
-    attempts.set(key, { key, state: 'committing', assignment });
-  }
-  return { ...state, attempts };
+  for (const assignment of assignments)
+    state.attempts.set({ key: toAttemptKey(assignment), state: 'committing', assignment });
+  return state;
 }
 
-function onAssigned(before: ExecutorState, term: number, assignments: readonly Assignment[]): Step {
-  if (term < before.highestTerm) return { ...toStep(before), verdict: 'staleTerm' };
-  const { state, effects } = raiseTerm(before, term);
+function onAssigned(state: ExecutorState, term: number, assignments: readonly Assignment[]): Step {
+  if (term < state.highestTerm) return { ...toStep(state), verdict: 'staleTerm' };
+  const effects = raiseTerm(state, term);
   if (state.draining || state.attempts.size + assignments.length > attemptsMax)
     return { state, effects, verdict: 'draining' };
-  const attempts = new Map(state.attempts);
-  const added: ExecutorEffect[] = [];
-  for (const assignment of assignments) added.push(...addAttempt(state, attempts, assignment));
-  return prependEffects([...effects, ...added], startNext({ ...state, attempts }));
+  for (const assignment of assignments) effects.push(...addAttempt(state, assignment));
+  return prependEffects(effects, startNext(state));
 }
 
 /**
  * Adds an attempt. If it is already open, the assignment can only turn a queued attempt into an extra attempt. If it has already ended,
  * sends its report again.
  */
-function addAttempt(
-  state: ExecutorState,
-  attempts: Map<AttemptKey, AttemptEntry>,
-  assignment: Assignment,
-): ExecutorEffect[] {
+function addAttempt({ attempts, ended }: ExecutorState, assignment: Assignment): ExecutorEffect[] {
   const key = toAttemptKey(assignment);
   const open = attempts.get(key);
-  if (open?.state === 'queued' && assignment.isExtra === true) attempts.set(key, { ...open, assignment });
+  if (open?.state === 'queued' && assignment.isExtra === true) attempts.set({ ...open, assignment });
   if (open !== undefined) return [];
-  if (state.ended.includes(key)) return [{ kind: 'repeatReport', key }];
+  if (ended.has(key)) return [{ kind: 'repeatReport', key }];
   const attempt: AttemptEntry = { key, state: 'queued', assignment };
-  attempts.set(key, attempt);
+  attempts.set(attempt);
   return [{ kind: 'prepare', attempt }];
 }
 
-function onStopRequested(before: ExecutorState, { term, attempts, graceMs, isTakeBack }: StopRequested): Step {
-  if (term < before.highestTerm) return { ...toStep(before), verdict: 'staleTerm' };
-  const { state, effects } = raiseTerm(before, term);
-  const keys = new Set(attempts.map(toAttemptKey));
-  const isNamed = ({ key }: AttemptEntry): boolean => keys.has(key);
+function onStopRequested(state: ExecutorState, { term, attempts, graceMs, isTakeBack }: StopRequested): Step {
+  if (term < state.highestTerm) return { ...toStep(state), verdict: 'staleTerm' };
+  const effects = raiseTerm(state, term);
+  const named = [...new Set(attempts.map(toAttemptKey))].flatMap((key) => state.attempts.get(key) ?? []);
   if (isTakeBack === true) {
-    const offers = [...state.attempts.values()]
-      .filter(isNamed)
-      .map((attempt) => ({ kind: 'takeBack' as const, attempt }));
+    const offers = named.map((attempt) => ({ kind: 'takeBack' as const, attempt }));
     return prependEffects([...effects, ...offers], toStep(state));
   }
-  if (graceMs === undefined) return prependEffects(effects, stopAll(state, isNamed));
-  const started = [...state.attempts.values()].filter((attempt) => isNamed(attempt) && attempt.state !== 'queued');
+  if (graceMs === undefined) return prependEffects(effects, stopAll(state, named));
+  const started = named.filter((attempt) => attempt.state !== 'queued');
+  const queued = named.filter((attempt) => attempt.state === 'queued');
   const limits = graceMs === endlessGraceMs ? [] : started.map((attempt) => ({ kind: 'limitWait' as const, attempt }));
   const running = started.filter((attempt) => attempt.state === 'running');
   const finishing = running.map((attempt) => ({ kind: 'finishEarly' as const, attempt, graceMs }));
-  return prependEffects([...effects, ...limits, ...finishing], returnQueued(state, isNamed));
+  return prependEffects([...effects, ...limits, ...finishing], abandon(state, 'refuse', queued));
 }
 
 /** Accepts a higher term. The term is saved before the request is processed, so that it survives a restart. */
-function raiseTerm(state: ExecutorState, term: number): Pick<Step, 'state' | 'effects'> {
-  if (term === state.highestTerm) return { state, effects: [] };
-  return { state: { ...state, highestTerm: term }, effects: [{ kind: 'saveTerm', term }] };
+function raiseTerm(state: ExecutorState, term: number): ExecutorEffect[] {
+  if (term === state.highestTerm) return [];
+  state.highestTerm = term;
+  return [{ kind: 'saveTerm', term }];
 }
 
 /**
@@ -122,15 +112,15 @@ function raiseTerm(state: ExecutorState, term: number): Pick<Step, 'state' | 'ef
  */
 function onTermRead(state: ExecutorState, term: number, highestTerm: number): Step {
   if (highestTerm !== state.highestTerm || term >= highestTerm) return toStep(state);
-  return { ...toStep({ ...state, highestTerm: term }), effects: [{ kind: 'saveTerm', term }] };
+  state.highestTerm = term;
+  return { ...toStep(state), effects: [{ kind: 'saveTerm', term }] };
 }
 
 function onJobEnded(state: ExecutorState, event: Extract<ExecutorEvent, { kind: 'jobEnded' }>): Step {
   const { job, belowGeneration = Number.POSITIVE_INFINITY, succeeded = false } = event;
-  return stopAll(state, ({ assignment, state: phase }) => {
-    if (succeeded && phase === 'committing') return false;
-    return assignment.job === job && assignment.generation < belowGeneration;
-  });
+  const isOver = ({ assignment, state: phase }: AttemptEntry): boolean =>
+    assignment.generation < belowGeneration && !(succeeded && phase === 'committing');
+  return stopAll(state, state.attempts.listOfJob(job).filter(isOver));
 }
 
 /**
@@ -140,27 +130,22 @@ function onJobEnded(state: ExecutorState, event: Extract<ExecutorEvent, { kind: 
 function onDivided(state: ExecutorState, divided: AttemptKey, kept: Assignment | undefined): Step {
   const running = state.attempts.get(divided);
   const attempt = running && kept && { ...running, key: toAttemptKey(kept), assignment: kept };
-  if (attempt === undefined || state.attempts.has(attempt.key) || state.ended.includes(attempt.key))
-    return stopAll(state, ({ key }) => key === divided);
-  const next = endAttempt(finishRun(state, divided), divided, 'finished');
-  const attempts = new Map(next.attempts).set(attempt.key, attempt);
-  return { ...toStep({ ...next, attempts }), effects: [{ kind: 'continue', divided, attempt }] };
+  if (attempt === undefined || state.attempts.has(attempt.key) || state.ended.has(attempt.key))
+    return stopAll(state, running === undefined ? [] : [running]);
+  endAttempt(finishRun(state, divided), divided, 'finished').attempts.set(attempt);
+  return { ...toStep(state), effects: [{ kind: 'continue', divided, attempt }] };
 }
 
-function abandon(state: ExecutorState, kind: 'stop' | 'refuse', isMeant: (attempt: AttemptEntry) => boolean): Step {
-  const attempts = [...state.attempts.values()].filter(isMeant);
-  const next = attempts.reduce((before, { key }) => endAttempt(before, key, 'abandoned'), state);
-  return { ...toStep(next), effects: attempts.map((attempt) => ({ kind, attempt })) };
+function abandon(state: ExecutorState, kind: 'stop' | 'refuse', attempts: readonly AttemptEntry[]): Step {
+  for (const { key } of attempts) endAttempt(state, key, 'abandoned');
+  return { ...toStep(state), effects: attempts.map((attempt) => ({ kind, attempt })) };
 }
 
-function stopAll(before: ExecutorState, isMeant: (attempt: AttemptEntry) => boolean): Step {
-  const { state, effects } = abandon(before, 'stop', isMeant);
-  return prependEffects(effects, startNext(state));
-}
+const stopAll = (state: ExecutorState, attempts: readonly AttemptEntry[]): Step =>
+  prependEffects(abandon(state, 'stop', attempts).effects, startNext(state));
 
 /** Returns the queued attempts to the leader. The running attempts continue. */
-const returnQueued = (state: ExecutorState, isMeant = (_: AttemptEntry) => true): Step =>
-  abandon(state, 'refuse', (attempt) => attempt.state === 'queued' && isMeant(attempt));
+const returnQueued = (state: ExecutorState): Step => abandon(state, 'refuse', [...state.attempts.queued.values()]);
 
 const prependEffects = (effects: readonly ExecutorEffect[], next: Step): Step => ({
   ...next,
@@ -171,15 +156,15 @@ const prependEffects = (effects: readonly ExecutorEffect[], next: Step): Step =>
 function finishRun(state: ExecutorState, key: AttemptKey): ExecutorState {
   const attempt = state.attempts.get(key);
   if (attempt === undefined) return state;
-  const next = move<AttemptState, AttemptEntry>(attemptTransitions, attempt, 'committing', 'executor');
-  return { ...state, attempts: new Map(state.attempts).set(key, next) };
+  state.attempts.set(move<AttemptState, AttemptEntry>(attemptTransitions, attempt, 'committing', 'executor'));
+  return state;
 }
 
 function endAttempt(state: ExecutorState, key: AttemptKey, to: 'finished' | 'abandoned'): ExecutorState {
   const attempt = state.attempts.get(key);
   if (attempt === undefined) return state;
   move<AttemptState, AttemptEntry>(attemptTransitions, attempt, to, 'executor');
-  const attempts = new Map(state.attempts);
-  attempts.delete(key);
-  return { ...state, attempts, ended: [...state.ended, key].slice(-endedMax) };
+  state.attempts.delete(attempt);
+  deleteOldest(state.ended.add(key), endedMax);
+  return state;
 }
