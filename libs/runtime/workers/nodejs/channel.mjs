@@ -26,6 +26,8 @@ export const messages = {
   inputEnded: 'E',
   blockStored: 'A',
   reply: 'V',
+  place: 'P',
+  cancel: 'G',
   // To the executor.
   ready: 'R',
   inspected: 'I',
@@ -40,6 +42,9 @@ export const messages = {
   objectBytes: 'U',
   ended: 'X',
   ending: 'N',
+  ofItem: 'M',
+  printed: 'G',
+  bound: 'J',
 };
 
 /** The executor has closed the connection, so the worker has no more work. */
@@ -110,6 +115,13 @@ function createHead(kind, chunks) {
 
 export const createFrame = (kind, ...chunks) => Buffer.concat([createHead(kind, chunks), ...chunks]);
 
+/** Wraps a frame that belongs to an item in a place. */
+export function createItemFrame(id, frame) {
+  const number = Buffer.allocUnsafe(8);
+  number.writeBigUInt64LE(BigInt(id));
+  return createFrame(messages.ofItem, number, frame);
+}
+
 /**
  * The connection to the executor. Reads through the event loop, so that the script's asynchronous work continues. Reads from the socket
  * only while a caller waits for a frame.
@@ -140,15 +152,15 @@ export class Channel {
   }
 
   /** Sends a request and does not wait for the reply, which is ignored. Returns the number of the request. */
-  tell(question) {
+  tell(question, send = this.send.bind(this)) {
     this.#asked += 1;
-    this.sendJson(messages.call, { id: this.#asked, ...question });
+    send(messages.call, Buffer.from(JSON.stringify({ id: this.#asked, ...question })));
     return this.#asked;
   }
 
   /** Sends a request. Returns the promise `answered`, which resolves with the reply, and the function `drop`, which stops the wait. */
-  ask(question) {
-    const id = this.tell(question);
+  ask(question, send) {
+    const id = this.tell(question, send);
     let answer;
     const answered = (async () => {
       this.#answers.set(id, (told) => (answer = told));
@@ -156,6 +168,12 @@ export class Channel {
       return answer;
     })();
     return { answered, drop: () => this.#answers.delete(id) };
+  }
+
+  /** Returns the methods through which an item in a place sends its frames and requests. */
+  forItem(id) {
+    const send = (kind, ...chunks) => this.sendFrames([createItemFrame(id, createFrame(kind, ...chunks))]);
+    return { send, tell: (question) => this.tell(question, send), ask: (question) => this.ask(question, send) };
   }
 
   /** Calls `start` as soon as the rate of the job lets the next item start. Resolves with its result. */

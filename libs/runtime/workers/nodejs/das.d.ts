@@ -20,7 +20,10 @@ declare module 'das' {
 
   /** The parameters of the job. */
   export const params: Readonly<Record<string, unknown>>;
-  /** The job of the current part. In a shared worker, it changes between two parts, like `context`. */
+  /**
+   * The job of the current item. The items of small jobs overlap in a shared worker only if the script reads this value and the next ones
+   * from the default export, as in `das.job`.
+   */
   export const job: string;
   /** The option `context` of the job, or an empty object. */
   export const context: Readonly<Record<string, unknown>>;

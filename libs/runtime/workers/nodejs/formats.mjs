@@ -27,10 +27,22 @@ export function hasModuleSyntax(code) {
 export function writeDasModule(das) {
   const names = Object.keys(das).join(', ');
   return `${head}
-const { das, listeners } = ${bridge};
-export let { ${names} } = das;
+const { das, values, listeners } = ${bridge};
+export let { ${names} } = values;
 export default das;
-listeners.push(() => ({ ${names} } = das));`;
+listeners.push(() => ({ ${names} } = values));`;
+}
+
+const itemNames = /\b(?:job|context|part|attempt|isRepeat|traceparent)\b/;
+const staticImport = /\bimport\s*(?:[\w$]+\s*,?\s*)?(?:\{([^{}]*)\}\s*)?from\s*(['"])das\2/g;
+
+/** Returns whether a module that imports `das` can reach a named export that differs between jobs. In doubt, returns true. */
+export function mayBindJob(code) {
+  const imports = [...code.matchAll(staticImport)];
+  const mentions = code.match(/\b(?:from|import\s*\()\s*(['"`])das\1/g) ?? [];
+  return (
+    imports.length === 0 || mentions.length > imports.length || imports.some(([, names = '']) => itemNames.test(names))
+  );
 }
 
 /**

@@ -43,16 +43,19 @@ const isRequire = ({ conditions = [] }) => [...conditions].includes('require');
 
 /**
  * `entryUrl` may name no existing file. `provide` returns the result of the hook `load` for a URL that Node.js cannot load itself.
- * `onLoad` gets the path of each file.
+ * `onLoad` gets the path of each file, and `onDas` that of each file that imports `das`.
  */
-export function createHooks(entryUrl, provide, onLoad) {
+export function createHooks(entryUrl, provide, onLoad, onDas) {
   const resolveTo = (url) => ({ url, shortCircuit: true });
   return {
     resolve(specifier, context, next) {
       if (isRequire(context)) return next(specifier, context);
-      if (specifier === 'das') return resolveTo(dasUrl);
       if (specifier === entryUrl) return resolveTo(entryUrl);
       const parent = context.parentURL?.startsWith('file:') ? fileURLToPath(context.parentURL) : undefined;
+      if (specifier === 'das') {
+        onDas(parent);
+        return resolveTo(dasUrl);
+      }
       // A JavaScript file next to a TypeScript file is the result of an earlier build.
       const source = parent !== undefined && isTypeScript(parent) ? findSource(specifier, parent) : undefined;
       try {

@@ -8,7 +8,7 @@ import { dirname, isAbsolute } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { compileFunction, constants } from 'node:vm';
 import { Compiler } from './compiler.mjs';
-import { bridgeKey, hasModuleSyntax, writeDasModule, writeWrapper } from './formats.mjs';
+import { bridgeKey, hasModuleSyntax, mayBindJob, writeDasModule, writeWrapper } from './formats.mjs';
 import { createHooks, dasUrl, findSource, isTypeScript } from './hooks.mjs';
 import { loadLibrary } from './libraries.mjs';
 
@@ -18,18 +18,31 @@ export class Loader {
   /** The files that `import` has loaded. */
   #imported = new Set();
 
-  /** `entry`: the `path` and the `text` of the entry file, and the folder `root` above which no tsconfig.json belongs to the job. */
-  constructor(entry, das, channel) {
+  /**
+   * `entry`: the `path` and the `text` of the entry file, and the folder `root` above which no tsconfig.json belongs to the job. `values` has
+   * the named exports of `das`. `onBound` is called if a module imports one that differs between jobs.
+   */
+  constructor(entry, { das, values, onBound }, channel) {
     this.entry = entry;
     this.entryUrl = pathToFileURL(entry.path).href;
     this.das = das;
     this.channel = channel;
     this.require = createRequire(entry.path);
-    const value = { das, listeners: this.#listeners, require: this.require };
+    const value = { das, values, listeners: this.#listeners, require: this.require };
     Object.defineProperty(process, Symbol.for(bridgeKey), { value });
     this.#extendRequire();
     const provide = (url) => ({ format: 'module', source: this.#writeModule(url), shortCircuit: true });
-    Module.registerHooks(createHooks(this.entryUrl, provide, (path) => void this.#imported.add(path)));
+    const onDas = (path) => mayBindJob(this.#readImporter(path)) && onBound();
+    Module.registerHooks(createHooks(this.entryUrl, provide, (path) => void this.#imported.add(path), onDas));
+  }
+
+  /** Returns an empty text for a module that is no file. */
+  #readImporter(path) {
+    try {
+      return path === this.entry.path ? this.entry.text : readFileSync(path, 'utf8');
+    } catch {
+      return '';
+    }
   }
 
   /** Runs the entry file, and returns its exports. @throws errors of the script. */

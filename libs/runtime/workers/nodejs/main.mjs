@@ -12,6 +12,7 @@ import { LeftFiles, OutputFolder, linkFiles, listBundle } from './output-folder.
 import { Locks } from './locks.mjs';
 import { Full, Mapper } from './mapping.mjs';
 import { mapAtOnce } from './overlap-items.mjs';
+import { Places } from './places.mjs';
 import { replacePrints } from './prints.mjs';
 import { serveQuestions } from './questions.mjs';
 import { Missing, Script } from './script.mjs';
@@ -53,6 +54,7 @@ class NodeWorker {
   /** The asynchronous context after the import. */
   #context;
   #watchQuestions;
+  #places;
 
   constructor(channel, state) {
     this.channel = channel;
@@ -69,6 +71,8 @@ class NodeWorker {
       else if (kind === messages.load)
         this.channel.sendJson(messages.loaded, { failure: await this.#load(JSON.parse(payload)) });
       else if (kind === messages.begin) this.channel.sendJson(messages.ended, await this.#run(JSON.parse(payload)));
+      else if (kind === messages.place) this.#places.add(JSON.parse(payload));
+      else if (kind === messages.cancel) this.#places.cancel(JSON.parse(payload).id);
       // Other frames are ignored. They contain input for an earlier part, which has already ended.
     }
   }
@@ -90,6 +94,8 @@ class NodeWorker {
       if (head.ownEnvironment !== undefined) process.chdir(head.ownEnvironment.folder);
       await this.#script.load(head, this.channel);
       this.#context = new SavedContext();
+      const enter = (traceparent, run) => this.#context.run(() => this.#tracing.tracePart(traceparent, run));
+      this.#places = new Places(this.channel, this.state, this.#script, enter);
       this.#left = this.#script.isPool ? undefined : this.#leftFiles.find();
       return null;
     } catch (thrown) {
@@ -100,6 +106,7 @@ class NodeWorker {
   }
 
   async #run(head) {
+    this.#places.close();
     this.state.records.size = 0;
     this.state.at(head.from);
     if (head.job !== this.#script.das.job) this.#forgetLeftFiles();
@@ -170,8 +177,8 @@ class NodeWorker {
 
 /** The entry point. */
 export async function start() {
-  replacePrints();
   const state = new State();
+  replacePrints(state);
   process.on('SIGTERM', () => state.cancel());
   const channel = new Channel();
   state.locks = new Locks(channel, () => state.beginEffects());

@@ -15,13 +15,12 @@ export class ObjectError extends Error {
 
 /** Returns the functions for the module `das`. */
 export function makeObjects(state) {
-  const { locks } = state;
   const check = (what) => {
-    if (!locks.running)
+    if (!state.findLocks().running)
       throw new ObjectError(`${what} works only while a function of the script runs, not while the script is imported`);
   };
   const ask = async (question, key) => {
-    const answer = await locks.channel.ask(question).answered;
+    const answer = await state.findLocks().channel.ask(question).answered;
     if (key in answer) return answer[key];
     throw new ObjectError(answer.reason ?? 'the object is unavailable');
   };
@@ -40,7 +39,7 @@ export function makeObjects(state) {
       check('das.put');
       // All pages are sent without an `await`, so that the pages of concurrent calls do not mix.
       for (const page of typeof data === 'string' ? readPages(data) : cutPages(data)) {
-        locks.channel.send(messages.objectBytes, page);
+        state.findLocks().channel.send(messages.objectBytes, page);
         state.advance();
       }
       return ask({ op: 'store', item: state.findActiveItem() }, 'sha256');

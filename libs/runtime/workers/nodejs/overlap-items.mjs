@@ -26,7 +26,7 @@ const explainSharedFile = (name) => ({
   hint: 'write it into the folder das.outputDir()',
 });
 
-class ScriptItems {
+export class ScriptItems {
   #lines = new Map();
   #arrived;
 

@@ -1,10 +1,9 @@
 /** Runs several items of a part at once, and reports them in order. This module decides when items start and when they are given up. */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { isValid, messages } from './channel.mjs';
+import { ItemTimer, chooseTickMs } from './item-timer.mjs';
 import { beginSlice, getFailuresMax, loopMs, nextIteration } from './mapping.mjs';
 
-/** Maximum time between two checks of the timeouts (ms). */
-const tickMsMax = 250;
 /** The item to which the running code belongs. */
 const current = new AsyncLocalStorage();
 
@@ -14,7 +13,7 @@ const runAsCurrent = (item) => current.run(item, item.run);
 const recordedBytesMax = 8 * 1024 * 1024;
 
 /** Resolves when no promise has a reaction left to run. */
-const drainPromises = () => new Promise((resolve) => process.nextTick(resolve));
+export const drainPromises = () => new Promise((resolve) => process.nextTick(resolve));
 
 /** Runs one part. */
 export class Overlap {
@@ -25,7 +24,6 @@ export class Overlap {
   #ended = 0;
   #failed = 0;
   #isReading = false;
-  #checkedAt = performance.now();
   #iteratedAt = performance.now();
   #closed;
   #wake = () => {};
@@ -35,9 +33,6 @@ export class Overlap {
     this.state = state;
     this.items = items;
     this.most = head.overlap;
-    this.timeoutMs = head.overlap.timeoutMs ?? Number.POSITIVE_INFINITY;
-    this.wallMs = head.overlap.wallMs ?? Number.POSITIVE_INFINITY;
-    this.tickMs = Math.min(tickMsMax, this.timeoutMs / 4, this.wallMs / 10);
     this.failuresMax = getFailuresMax(head);
     this.next = this.from = head.from;
     this.to = head.to;
@@ -50,7 +45,7 @@ export class Overlap {
   async run() {
     this.state.startedUpTo(this.next);
     this.state.overlap = this;
-    const timer = setInterval(() => this.#checkTimeouts(), this.tickMs);
+    const timer = new ItemTimer(this.state, chooseTickMs(this.most), (findExcess) => this.#checkTimeouts(findExcess));
     try {
       for (;;) {
         const woken = new Promise((resolve) => (this.#wake = () => resolve(undefined)));
@@ -58,7 +53,7 @@ export class Overlap {
         await woken;
       }
     } finally {
-      clearInterval(timer);
+      timer.stop();
       this.state.overlap = undefined;
     }
     // A read that still waits would take the first frame of the next part.
@@ -175,27 +170,12 @@ export class Overlap {
     this.#end(item, item.fail(failure));
   }
 
-  #describeExcess(number) {
-    const { message, ...advice } = this.state.limitMessages.wall;
-    return { code: 'ITEM_LIMIT', message: `item ${number + 1}: ${message}`, ...advice };
-  }
-
-  #checkTimeouts() {
-    const now = performance.now();
-    // A longer time means that the whole worker stood still, which is not the fault of each item.
-    const passedMs = Math.min(now - this.#checkedAt, 2 * this.tickMs);
-    this.#checkedAt = now;
+  #checkTimeouts(findExcess) {
     const isStopped = this.state.hasReached('report');
     for (const item of this.#running) {
-      item.idleMs += passedMs;
-      item.ranMs += Math.min(passedMs, now - item.since);
-      if (isStopped) this.#giveUp(item, { code: 'ITEM_INTERRUPTED', message: 'stopped' });
-      else if (item.idleMs >= this.timeoutMs + 2 * this.tickMs)
-        this.#giveUp(item, { code: 'ITEM_TIMEOUT', message: 'no progress' });
-      else if (item.ranMs >= this.wallMs) this.#giveUp(item, this.#describeExcess(item.number));
+      const cause = isStopped ? { code: 'ITEM_INTERRUPTED', message: 'stopped' } : findExcess(item, this.most);
+      if (cause !== undefined) this.#giveUp(item, cause);
     }
-    // The executor stops the worker only if this timer no longer fires.
-    this.state.count();
     this.#wake();
   }
 }

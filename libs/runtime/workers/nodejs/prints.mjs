@@ -6,14 +6,20 @@ import { Writable } from 'node:stream';
 import { writeAll } from './channel.mjs';
 
 class Prints extends Writable {
-  constructor(fd) {
+  constructor(fd, state) {
     super({ decodeStrings: true });
     this.fd = fd;
+    this.state = state;
   }
+
+  /** Text that waits in a corked stream would go to the log of the item that uncorks it. */
+  cork() {}
 
   _write(chunk, _encoding, done) {
     try {
-      writeAll(this.fd, [chunk]);
+      const item = this.state.places?.findActive();
+      if (item === undefined) writeAll(this.fd, [chunk]);
+      else item.print(this.fd, chunk);
     } catch {
       // The output is lost: the script has closed the descriptor, or the process that reads the output has exited.
     }
@@ -29,10 +35,10 @@ class Prints extends Writable {
   }
 }
 
-export function replacePrints() {
+export function replacePrints(state) {
   for (const [name, fd] of Object.entries({ stdout: 1, stderr: 2 }))
     Object.defineProperty(process, name, {
-      value: new Prints(fd),
+      value: new Prints(fd, state),
       configurable: true,
       enumerable: true,
       writable: true,

@@ -1,6 +1,7 @@
 /** The user's script. A worker loads it once, and calls its functions with the arguments that they expect. */
 import { realpathSync } from 'node:fs';
 import { resolve as resolvePath } from 'node:path';
+import { messages } from './channel.mjs';
 import { Files } from './files.mjs';
 import { Loader } from './loader.mjs';
 import { makeObjects } from './objects.mjs';
@@ -34,10 +35,10 @@ function makeDas({ params, node, job, context = {} }, state) {
     LockError,
     LockTimeout,
     LockLost,
-    lock: state.locks.lock,
+    lock: (name, ...more) => state.findLocks().lock(name, ...more),
     signal: state.signal,
     ...makeObjects(state),
-    cancelled: () => state.cancelled,
+    cancelled: () => state.places?.findActive()?.isCancelled === true || state.cancelled,
     outputDir: () => findOutputDir(state),
     /** Reports progress, so that the attempt is not stopped because of the job's timeout. */
     progress: (share) => {
@@ -49,7 +50,29 @@ function makeDas({ params, node, job, context = {} }, state) {
   };
 }
 
+/** The members of `das` that differ between the items of several jobs. */
+const itemNames = ['job', 'context', 'part', 'attempt', 'isRepeat', 'traceparent', 'signal'];
+
+/** Returns a view of `values` that prefers the values of the current item, if that has a place. `onRead` gets the names of all others. */
+function followItems(values, state, onRead) {
+  const das = { ...values };
+  for (const name of itemNames) {
+    const get = () => {
+      const item = state.places?.findActive();
+      if (item === undefined) onRead(name);
+      return (item ?? values)[name];
+    };
+    Object.defineProperty(das, name, { get, set: (value) => (values[name] = value) });
+  }
+  return das;
+}
+
 export class Script {
+  /** True if the script keeps values of `das` in variables of a module, so that items of different jobs must not overlap. */
+  isBound = false;
+  /** The values of `das` for code that belongs to no item in a place, and for the named exports. */
+  #values;
+  #hasReadContext = false;
   #state;
   #loader;
   #startUp;
@@ -63,7 +86,8 @@ export class Script {
     /** Undefined if the items of the job are not files. */
     this.files = head.files === undefined ? undefined : new Files(head.files);
     this.sources = sources;
-    this.das = { ...makeDas(head, state), importModule: (file) => this.#loader.importModule(file) };
+    this.#values = { ...makeDas(head, state), importModule: (file) => this.#loader.importModule(file) };
+    this.das = followItems(this.#values, state, (name) => (this.#hasReadContext ||= name === 'context'));
     // Without `esModuleInterop`, TypeScript compiles a default import to this property.
     Object.defineProperty(this.das, 'default', { value: this.das });
     Object.defineProperty(this.das, 'startUp', { value: (load, options) => this.#start(load, options) });
@@ -78,6 +102,8 @@ export class Script {
    * Node.js caches the error of a module.
    */
   #start(load, { isFatal = false } = {}) {
+    // The script of a pool has read the context to choose `isFatal`, and does not keep it.
+    this.#hasReadContext = false;
     const loading = this.#state.ending.waitForImport(
       Promise.resolve()
         .then(load)
@@ -95,13 +121,27 @@ export class Script {
     const root = head.ownEnvironment === undefined ? folder : undefined;
     const entry = { path: resolvePath(folder, head.filename), text: head.text, root };
     this.sources.open(folder, entry);
-    this.#loader = new Loader(entry, this.das, channel);
+    this.#loader = new Loader(
+      entry,
+      { das: this.das, values: this.#values, onBound: () => this.#bind(channel) },
+      channel,
+    );
     const codeAt = head.ownEnvironment?.codeAt;
     const folders = [folder, process.cwd()];
     if (codeAt !== undefined) this.#checkVersion = () => checkUnchanged(this.#loader.listLoaded(), folders, codeAt);
     const exported = await this.#state.ending.waitForImport(this.#loader.loadEntry());
     for (const name of functionNames) this.#functions.set(name, found(exported, name));
     await (this.#startUp ?? this.#checkVersion());
+    // As in `const { context } = require('das')`.
+    if (this.#hasReadContext) this.#bind(channel);
+  }
+
+  #bind(channel) {
+    if (this.isBound) return;
+    this.isBound = true;
+    channel.sendJson(messages.bound, {});
+    const item = this.#state.places?.findOnlyJob();
+    if (item !== undefined) this.begin(item);
   }
 
   /** The working directory of a pool is read-only, so its files in HOME are meant to be temporary. */
@@ -115,8 +155,8 @@ export class Script {
 
   /** Sets the properties of the module `das` that describe the current part. */
   begin({ job, context = {}, part, attempt, isRepeat = false, traceparent = null }) {
-    if (job !== this.das.job) replaceContent(this.das.context, context);
-    Object.assign(this.das, { job, part, attempt, isRepeat, traceparent });
+    if (job !== this.#values.job) replaceContent(this.#values.context, context);
+    Object.assign(this.#values, { job, part, attempt, isRepeat, traceparent });
     this.#loader?.updateDasExports();
     if (traceparent === null) delete process.env.TRACEPARENT;
     else process.env.TRACEPARENT = traceparent;

@@ -33,6 +33,8 @@ export class State {
   context;
   /** Set while several items run at once. It receives the progress of the script. */
   overlap;
+  /** Set while the worker runs single items of several jobs. It is then also the `overlap`. */
+  places;
   /** The message and the hint for each limit of the job. */
   limitMessages;
   /** The current item, or the oldest one if several run at once. */
@@ -69,6 +71,11 @@ export class State {
   /** Returns the item whose code runs at the moment, if it is known. */
   findActiveItem() {
     return this.overlap === undefined ? this.item : this.overlap.findActive()?.number;
+  }
+
+  /** Returns the locks and the channel of the item whose code runs at the moment. */
+  findLocks() {
+    return this.places?.findActive()?.locks ?? this.locks;
   }
 
   /** Records the end of the items that have started, if it does not follow from the current item. */

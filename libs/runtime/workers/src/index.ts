@@ -22,6 +22,7 @@ export {
   newLogBudget,
 } from './core/log-lines.js';
 export { NodeIncompatibleError, WorkerExitedError, missingEnvironmentCode } from './ports/errors.js';
+export type { PlacedRun, PlacedSink, PlacedWork } from './ports/places.js';
 export type { RuntimeWorker, WorkerPosition } from './ports/runtime.js';
 export type {
   Overlap,

@@ -37,6 +37,10 @@ export class IdleWorkers {
     return [...this.all].filter((worker) => worker.binding === undefined && worker.network === network).length;
   }
 
+  countBound(binding: string): number {
+    return this.all.values().reduce((count, worker) => count + Number(worker.binding === binding), 0);
+  }
+
   /** Returns whether a worker waits whose last part belonged to this job. */
   hasJob(job: string): boolean {
     return [...this.all].some((worker) => worker.use?.job === job);

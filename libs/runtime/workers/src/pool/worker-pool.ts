@@ -153,6 +153,11 @@ export class WorkerPool {
     return this.#idle.hasJob(job);
   }
 
+  /** Returns how many workers with this worker key wait for a part. */
+  countIdle(key: string): number {
+    return this.#idle.countBound(key);
+  }
+
   /** Returns the workers that have run a part, and now wait for another one or run their exit handlers. */
   listUnused(): PooledWorker[] {
     const isUnused = (worker: PooledWorker): boolean => worker.isRetiring || this.#idle.all.has(worker);

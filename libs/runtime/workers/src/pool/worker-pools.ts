@@ -114,6 +114,10 @@ export class WorkerPools {
     return this.#all.some((pool) => pool.hasIdle(job));
   }
 
+  countIdle(key: string): number {
+    return this.#all.reduce((sum, pool) => sum + pool.countIdle(key), 0);
+  }
+
   /** Stops the idle workers of all jobs, so that their memory becomes free. */
   stopIdle(): void {
     for (const pool of this.#all) for (const worker of pool.listUnused()) pool.evict(worker);

@@ -1,5 +1,6 @@
 import type { Command, LaunchContext, LaunchedProcess } from '@das/sandbox';
 import type { ScriptFailure } from '../core/failures.js';
+import type { Places } from './places.js';
 import type { Inspection, ScriptJob, ScriptText } from './script.js';
 import type { RunResult, Work, WorkSink } from './work.js';
 
@@ -67,6 +68,8 @@ export interface RuntimeWorker {
    * the caller's sink, or with an error of its pages before the first outcome. After a rejection, the worker cannot be used again.
    */
   run(work: Work, sink: WorkSink): Promise<RunResult>;
+  /** Runs single items of several jobs at once, instead of a part. */
+  readonly places: Places;
   readPosition(): WorkerPosition;
   /** Returns the end of the items of the last `map` part that may have begun. Its run must have ended. */
   readBegunEnd(): number;

@@ -1,4 +1,5 @@
 import type { BlockHead, Range } from '@das/contracts';
+import type { PlacedWork } from '../ports/places.js';
 import type { Work } from '../ports/work.js';
 import type { ScriptJob, ScriptText } from '../ports/script.js';
 import { createFrame, createJsonFrame, createNumberedFrame } from './frames.js';
@@ -18,6 +19,9 @@ export type WorkHead =
   | HeadOf<'gather'>
   | (HeadOf<'main'> & { readonly hasInput: boolean });
 
+/** The IDs of a worker's items ascend, and it starts them in this order. */
+export type PlaceHead = PlacedWork & { readonly id: number };
+
 /** The messages for a worker. It trusts them, and does not validate them. */
 export type ExecutorMessage =
   | { readonly type: 'start'; readonly json: WorkerStart }
@@ -30,6 +34,8 @@ export type ExecutorMessage =
   | { readonly type: 'earlierBlocks'; readonly json: readonly BlockHead[] }
   | { readonly type: 'inputEnded' }
   | { readonly type: 'blockStored' }
+  | { readonly type: 'place'; readonly json: PlaceHead }
+  | { readonly type: 'cancel'; readonly json: { readonly id: number } }
   | { readonly type: 'reply'; readonly json: object };
 
 export const executorLetters: Readonly<Record<ExecutorMessage['type'], string>> = {
@@ -43,6 +49,8 @@ export const executorLetters: Readonly<Record<ExecutorMessage['type'], string>> 
   inputEnded: 'E',
   blockStored: 'A',
   reply: 'V',
+  place: 'P',
+  cancel: 'G',
 };
 
 export function encodeMessage(message: ExecutorMessage): Buffer[] {

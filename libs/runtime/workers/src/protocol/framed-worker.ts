@@ -1,17 +1,18 @@
 import process from 'node:process';
-import type { Duplex } from 'node:stream';
 import { getErrorMessage } from '@das/kernel';
 import type { Exit, LaunchedProcess } from '@das/sandbox';
 import { type ScriptFailure, createProtocolViolation } from '../core/failures.js';
 import { WorkerExitedError } from '../ports/errors.js';
 import type { RuntimeWorker, StopStage, WorkerPosition, WorkerStateFile } from '../ports/runtime.js';
-import type { Pages, RunResult, Work, WorkSink } from '../ports/work.js';
+import type { RunResult, Work, WorkSink } from '../ports/work.js';
 import type { Inspection, ScriptJob, ScriptText } from '../ports/script.js';
 import { type ExecutorMessage, type WorkerStart, encodeMessage, toWorkHead } from './executor-messages.js';
 import { type Frame, FrameReader } from './frames.js';
 import { findBegunEnd } from './begun-items.js';
+import { InputFeeder, callAtEventOrClose } from './input-feeder.js';
+import { PlacedItems } from './placed-items.js';
 import { replayRecords } from './records.js';
-import { RunReceiver } from './run-receiver.js';
+import { type Controls, RunReceiver } from './run-receiver.js';
 import { type Body, type WorkerMessageType, bytesMaxByLetter, workerMessages } from './worker-messages.js';
 
 /**
@@ -25,6 +26,7 @@ export class FramedWorker implements RuntimeWorker {
   readonly ready: Promise<void>;
   python: string | undefined;
   isEnding = false;
+  readonly places: PlacedItems;
   readonly #reader = new FrameReader(bytesMaxByLetter);
   #expect: { resolve(frame: Frame): void; reject(error: Error): void } | undefined;
   /** The helper files (libraries) that the worker has received. Each file is sent only once, because the worker keeps it. */
@@ -36,6 +38,14 @@ export class FramedWorker implements RuntimeWorker {
   #begunEnd = 0;
   /** Number of replies from the executor for which the worker waits. */
   #pendingReplies = 0;
+  readonly #feeder: InputFeeder;
+  readonly #controls: Controls = {
+    confirmBlock: () => this.#send({ type: 'blockStored' }),
+    onAsked: () => void (this.#pendingReplies += 1),
+    onAnswered: (reply) => this.#sendReply(reply),
+    pause: () => this.#pause(),
+    resume: () => this.#resume(),
+  };
 
   constructor(
     private readonly process: LaunchedProcess,
@@ -44,6 +54,9 @@ export class FramedWorker implements RuntimeWorker {
     /** Returns the text of a helper file, or undefined for an unknown name. */
     private readonly readHelper: (name: string) => Buffer | undefined = () => undefined,
   ) {
+    const send = (message: ExecutorMessage): boolean => this.#send(message);
+    this.#feeder = new InputFeeder(process.channel, send);
+    this.places = new PlacedItems(process.channel, stateFile, send, this.#controls);
     process.channel.on('data', (chunk: Buffer) => this.#onData(chunk));
     // The process possibly exits during a write. Its exit is reported separately, so this error is ignored.
     process.channel.on('error', () => undefined);
@@ -57,7 +70,7 @@ export class FramedWorker implements RuntimeWorker {
   }
 
   get waitsForUs(): boolean {
-    return this.#pendingReplies > 0;
+    return this.#pendingReplies > 0 || this.#feeder.isReading;
   }
 
   readPosition(): WorkerPosition {
@@ -96,20 +109,12 @@ export class FramedWorker implements RuntimeWorker {
     this.#begunEnd = work.range.from;
     if (this.#exit !== undefined) return { kind: 'gone', exit: this.#exit };
     this.stateFile.reset();
-    const receiver = new RunReceiver(work, sink, {
-      confirmBlock: () => this.#send({ type: 'blockStored' }),
-      onAsked: () => {
-        this.#pendingReplies += 1;
-      },
-      onAnswered: (reply) => this.#sendReply(reply),
-      pause: () => this.#pause(),
-      resume: () => this.#resume(),
-    });
+    const receiver = new RunReceiver(work, sink, this.#controls);
     this.#receiver = receiver;
     try {
       this.#send({ type: 'begin', json: toWorkHead(work) });
       if (work.kind === 'map') return await this.#runItems(work, sink, receiver);
-      this.#feed(work, receiver).catch((error: unknown) => receiver.fail(error));
+      this.#feeder.feed(work, receiver).catch((error: unknown) => receiver.fail(error));
       return await receiver.end;
     } finally {
       this.#receiver = this.#remains = undefined;
@@ -119,7 +124,7 @@ export class FramedWorker implements RuntimeWorker {
   async #runItems(work: Work, sink: WorkSink, receiver: RunReceiver): Promise<RunResult> {
     let inputError: { readonly error: unknown } | undefined;
     // The items that the worker has got keep their outcomes. The next attempt meets the error again, if it lasts.
-    this.#feed(work, receiver).catch((error: unknown) => {
+    this.#feeder.feed(work, receiver).catch((error: unknown) => {
       inputError = { error };
       if (!receiver.ended) this.#send({ type: 'inputEnded' });
     });
@@ -136,54 +141,6 @@ export class FramedWorker implements RuntimeWorker {
     if (records !== undefined)
       await replayRecords(records, { ...work, range: { from: next, to: this.#begunEnd } }, sink);
     return end;
-  }
-
-  /** Sends the input of a part. Stops when the run has ended, because the worker would ignore further input. */
-  async #feed(work: Work, receiver: RunReceiver): Promise<void> {
-    if (work.kind === 'map') {
-      if (!('pages' in work.items)) return;
-      let left = work.range.to - work.range.from;
-      await this.#feedPages(work.items.pages, receiver, ({ count }) => ((left -= count), count));
-      // The pages ended before the part. This frame ends the run, and the items without input stay unfinished.
-      if (left > 0 && !receiver.ended) this.#send({ type: 'inputEnded' });
-    } else if (work.kind === 'split') {
-      for (
-        let heads = await this.#trackWait(work.readStored());
-        heads !== undefined;
-        heads = await this.#trackWait(work.readStored())
-      )
-        this.#send({ type: 'earlierBlocks', json: heads });
-      this.#send({ type: 'inputEnded' });
-    } else {
-      const { pages } = work;
-      if (pages === undefined) return;
-      await this.#feedPages(pages, receiver, ({ source }) => source);
-      if (!receiver.ended) this.#send({ type: 'inputEnded' });
-    }
-  }
-
-  async #feedPages(
-    pages: Pages,
-    receiver: RunReceiver,
-    numberOf: (page: { count: number; source: number }) => number,
-  ): Promise<void> {
-    for (
-      let page = await this.#trackWait(pages());
-      page !== undefined && !receiver.ended;
-      page = await this.#trackWait(pages())
-    ) {
-      const isWritable = this.#send({ type: 'page', number: numberOf(page), bytes: page.raw });
-      if (!isWritable) await new Promise<void>((resolve) => callAtEventOrClose(this.process.channel, 'drain', resolve));
-    }
-  }
-
-  async #trackWait<T>(promise: Promise<T>): Promise<T> {
-    this.#pendingReplies += 1;
-    try {
-      return await promise;
-    } finally {
-      this.#pendingReplies -= 1;
-    }
   }
 
   #send(message: ExecutorMessage): boolean {
@@ -236,7 +193,11 @@ export class FramedWorker implements RuntimeWorker {
   #resume(): void {
     this.#pendingReplies -= 1;
     this.#deliver();
-    if (this.#receiver?.paused !== true) this.process.channel.resume();
+    if (!this.#isPaused) this.process.channel.resume();
+  }
+
+  get #isPaused(): boolean {
+    return this.#receiver?.paused === true || this.places.isPaused;
   }
 
   #onData(chunk: Buffer): void {
@@ -246,7 +207,7 @@ export class FramedWorker implements RuntimeWorker {
 
   #deliver(): void {
     try {
-      while (this.#receiver?.paused !== true) {
+      while (!this.#isPaused) {
         const next = this.#reader.takeNext();
         if (next === undefined) return;
         this.#dispatch(next);
@@ -257,6 +218,7 @@ export class FramedWorker implements RuntimeWorker {
   }
 
   #dispatch(next: Frame): void {
+    if (this.places.takeFrame(next)) return;
     if (next.letter === workerMessages.helperRequest.letter) return this.#sendHelper(next.payload);
     if (next.letter === workerMessages.ending.letter) {
       this.isEnding = true;
@@ -284,6 +246,7 @@ export class FramedWorker implements RuntimeWorker {
    */
   #rejectWorker(error: unknown): void {
     this.process.signal('SIGKILL');
+    this.places.tamper(getErrorMessage(error));
     this.#receiver?.tamper(getErrorMessage(error));
     this.#expect?.reject(new WorkerExitedError(createProtocolViolation(getErrorMessage(error))));
     this.#expect = undefined;
@@ -299,19 +262,14 @@ export class FramedWorker implements RuntimeWorker {
     this.#expect = undefined;
     // The rest of the output can arrive later, because child processes may keep the channel open until the reaper has stopped them.
     const { channel } = this.process;
-    const finish = (): void => this.#receiver?.handleExit(exit);
+    const endPlaces = this.places.prepareExit(exit);
+    const finish = (): void => {
+      this.#receiver?.handleExit(exit);
+      endPlaces();
+    };
     if (channel.readableEnded) finish();
     else callAtEventOrClose(channel, 'end', finish);
   }
-}
-
-function callAtEventOrClose(channel: Duplex, event: 'drain' | 'end', then: () => void): void {
-  if (channel.destroyed) return then();
-  const finish = (): void => {
-    channel.off(event, finish).off('close', finish);
-    then();
-  };
-  channel.on(event, finish).on('close', finish);
 }
 
 const ownPid = process.pid;

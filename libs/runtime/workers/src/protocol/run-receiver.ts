@@ -1,12 +1,15 @@
 import { isUtf8 } from 'node:buffer';
 import { type Exit } from '@das/sandbox';
 import { createProtocolViolation } from '../core/failures.js';
-import type { RunResult, ScriptLockRequest, ScriptObjectRequest, Work, WorkSink } from '../ports/work.js';
+import type { Overlap, RunResult, ScriptLockRequest, ScriptObjectRequest, Work, WorkSink } from '../ports/work.js';
 import { countLines } from './count-lines.js';
 import type { Frame } from './frames.js';
 import { type Body, decodeMessage } from './worker-messages.js';
 
-interface Controls {
+/** The facts of a part against which its frames are checked. */
+type CheckedWork = Pick<Work, 'kind' | 'range'> & { readonly buckets?: number; readonly overlap?: Overlap | undefined };
+
+export interface Controls {
   /** Informs the worker that its block is stored. */
   confirmBlock(): void;
   /** Called when the worker starts to wait for a reply. */
@@ -40,7 +43,7 @@ export class RunReceiver {
   #onReply: () => void = () => undefined;
 
   constructor(
-    private readonly work: Work,
+    private readonly work: CheckedWork,
     private readonly sink: WorkSink,
     private readonly controls: Controls,
   ) {
@@ -111,7 +114,7 @@ export class RunReceiver {
     this.#advance(items);
     let at = 0;
     const parts = buckets.map(([bucket, bytes]) => ({ bucket, lines: lines.subarray(at, (at += bytes)) }));
-    const known = this.work.kind === 'map' ? this.work.buckets : 0;
+    const known = this.work.buckets ?? 0;
     if (at !== lines.length || parts.some(({ bucket }) => bucket >= known))
       throw new RangeError('pairs with an invalid bucket or size');
     this.#wait(this.sink.addPairs(items, parts));

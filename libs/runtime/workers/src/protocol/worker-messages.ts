@@ -99,6 +99,10 @@ const asOutput = (payload: Buffer) => ({
   stream: outputStreams[payload.readUInt8(8) - 1],
   bytes: payload.subarray(outputHeadBytes),
 });
+const asPrinted = (payload: Buffer) => ({
+  stream: payload.readUInt8(0) === 1 ? ('stdout' as const) : ('stderr' as const),
+  bytes: payload.subarray(1),
+});
 /** Only a Python worker names its version. */
 const asVersion = (payload: Buffer) => ({ python: /"python": ?"([\w.+]{1,40})"/.exec(payload.toString())?.[1] });
 
@@ -119,6 +123,10 @@ export const workerMessages = {
   objectBytes: { letter: 'U', bytesMax: limits.pageBytesMax, decode: asBytes },
   ended: { letter: 'X', bytesMax: failureBytesMax, decode: asJson(endSchema) },
   ending: { letter: 'N', bytesMax: requestBytesMax, decode: asBytes },
+  /** [u64 ID of an item in a place][frame], like a record. */
+  ofItem: { letter: 'M', bytesMax: frameBytesMax, decode: asBytes },
+  printed: { letter: 'G', bytesMax: limits.pageBytesMax, decode: asPrinted },
+  bound: { letter: 'J', bytesMax: requestBytesMax, decode: asBytes },
 } as const;
 
 export type WorkerMessageType = keyof typeof workerMessages;

@@ -122,5 +122,6 @@ export function attachFakeWorker(exited: Promise<Exit>): RuntimeWorker {
     haltPart: () => undefined,
     cutRun: () => undefined,
     waitsForUs: false,
+    places: undefined as never,
   };
 }
