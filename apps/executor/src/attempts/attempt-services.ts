@@ -8,6 +8,7 @@ import { InputFiles } from '../files/input-files.js';
 import { EnvironmentsService } from '../environments/environments.service.js';
 import { WorkersService } from '../workers/workers.service.js';
 import { PartResultsFactory } from './parts/part-results.factory.js';
+import { SharedWorkers } from './places/shared-workers.service.js';
 import { ScriptLoader } from './script-loader.js';
 import { RecentAborts } from './stopping/recent-aborts.js';
 import { WorkerLogs } from './worker-logs.js';
@@ -27,5 +28,6 @@ export class AttemptServices {
     readonly markers: StartMarkers,
     readonly logs: WorkerLogs,
     readonly results: PartResultsFactory,
+    readonly shared: SharedWorkers,
   ) {}
 }

@@ -1,12 +1,13 @@
-import { type Assignment, type JobSpec, isSandboxed, listRangeItems } from '@das/contracts';
+import { type Assignment, type JobSpec } from '@das/contracts';
 import { type AttemptView, type Environment, type Slot } from '@das/environments';
-import { type Commit, checkRetry, toInDoubtOutcome } from '@das/executor-core';
+import { type Commit } from '@das/executor-core';
 import { withSpan } from '@das/platform';
 import { throwIfStopped, waitUnlessStopped } from '@das/store-client';
 import { CommandRun } from '../commands/command-run.js';
 import type { FinishedAttempt } from '../output/pending-commit.js';
 import type { AttemptServices } from './attempt-services.js';
-import { toAbortedCommit, toErrorCommit, toFailedCommit, toRecoveredCommit } from './parts/part-commits.js';
+import type { OpenAttempt } from './open-attempt.js';
+import { findRefusal, toErrorCommit, toRecoveredCommit } from './parts/part-commits.js';
 import { PartInput } from './parts/part-input.js';
 import { type DivisionListener, PartRecall } from './parts/part-recall.js';
 import type { PartResults } from './parts/part-results.js';
@@ -20,7 +21,7 @@ import { WorkerRun } from './worker-run.js';
  * One run of a part on this node. `OpenAttempts` calls its four steps: {@link prepare} while it waits for a slot, {@link run} in the slot,
  * {@link finish} to hand the commit to the outbox, and {@link close} when the store has replied.
  */
-export class Attempt {
+export class Attempt implements OpenAttempt {
   readonly #stop = new AbortController();
   readonly #progress = new ProgressMeter();
   readonly #input: PartInput;
@@ -121,16 +122,7 @@ export class Attempt {
     );
     throwIfStopped(signal);
     if (earlier?.recorded !== undefined) return toRecoveredCommit(this.#results, earlier.recorded);
-    if (assignment.kind !== 'map') return undefined;
-    const doubts = [...(spec.inDoubt ?? []), ...(earlier?.inDoubt ?? [])];
-    const inDoubt = [...listRangeItems(doubts, assignment.to, assignment.from)];
-    if (inDoubt.length > 0) return toFailedCommit(context, toInDoubtOutcome(assignment, inDoubt));
-    // Only a sandbox gives a try beyond the retries, and only to one item. A remote node knows nothing about the earlier run.
-    const canHaveEffects = !isSandboxed(spec) || assignment.to - assignment.from > 1 || context.mayHaveEffects();
-    const refused = checkRetry(assignment, { retries: spec.options.retries, mayHaveEffects: canHaveEffects });
-    if (refused !== undefined) return toFailedCommit(context, refused);
-    const aborted = services.aborts.list(assignment);
-    return aborted.length > 0 ? toAbortedCommit(context, aborted) : undefined;
+    return assignment.kind === 'map' ? findRefusal(context, services.aborts, earlier?.inDoubt) : undefined;
   }
 
   /** Returns the value for the outbox. First waits until the store has all output of a command, because the commit completes its job. */
@@ -152,6 +144,11 @@ export class Attempt {
     this.#results.sink.output.drop();
     await this.#workerRun.cancel();
     await this.close(false);
+  }
+
+  /** Stops the given items, if they run now. */
+  abortItems(items: ReadonlySet<number>): Promise<void> {
+    return this.aborter.abort(items);
   }
 
   /**

@@ -15,6 +15,7 @@ import { ExecutorShell } from './executor-shell.js';
 import { JobRetentionService } from './job-retention.service.js';
 import { RecentAborts } from './stopping/recent-aborts.js';
 import { PartResultsFactory } from './parts/part-results.factory.js';
+import { SharedWorkers } from './places/shared-workers.service.js';
 import { ScriptLoader } from './script-loader.js';
 import { WorkerLogs } from './worker-logs.js';
 import { RunningItems } from './running-items.js';
@@ -38,6 +39,7 @@ const createRunningItems = (node: NodeId, shell: ExecutorShell) =>
     PartResultsFactory,
     RecentAborts,
     ScriptLoader,
+    SharedWorkers,
     StartTimes,
     WorkerLogs,
     { provide: RunningItems, useFactory: createRunningItems, inject: [NODE_ID, ExecutorShell] },

@@ -70,7 +70,7 @@ export class ExecutorShell implements OnModuleInit {
   }
 
   assign({ leaderRef, spec, assignments }: RequestOf<typeof assignParts>): ReplyOf<typeof assignParts> {
-    this.#watchJob(spec.job);
+    if (assignments.some(({ place }) => place === undefined)) this.#watchJob(spec.job);
     const outcome = this.#handle({ kind: 'assigned', term: leaderRef.term, assignments }, spec);
     const { highestTerm } = this.state;
     if (!mustRefuseByReport(outcome, spec)) return { outcome, highestTerm };
@@ -83,9 +83,13 @@ export class ExecutorShell implements OnModuleInit {
     return { outcome: verdict === 'staleTerm' ? 'staleTerm' : 'stopped', highestTerm: this.state.highestTerm };
   }
 
-  /** Cancels the subscriptions for jobs that have no attempt, no worker and no files here. */
+  /**
+   * Cancels the subscriptions for jobs that have no attempt, no worker and no files here. Jobs in places get theirs only now, because most
+   * of them end sooner.
+   */
   forgetIdleJobs(): void {
-    const active = new Set([...this.state.attempts.values()].map(({ assignment }) => assignment.job));
+    const active = new Set(this.state.attempts.listJobs());
+    for (const job of active) this.#watchJob(job);
     for (const [job, cancel] of this.#jobs) {
       if (active.has(job) || !this.retention.releaseIfUnused(job)) continue;
       this.#jobs.delete(job);
@@ -117,8 +121,7 @@ export class ExecutorShell implements OnModuleInit {
   }
 
   #handle(event: ExecutorEvent, spec?: JobSpec): Verdict {
-    const { state, effects, verdict } = step(this.state, event);
-    this.#state = state;
+    const { effects, verdict } = step(this.state, event);
     for (const effect of effects) this.#perform(effect, spec);
     if (verdict === 'staleTerm') this.#readTerm();
     return verdict;

@@ -8,6 +8,7 @@ import {
   type ExecutorEvent,
   type ExecutorState,
   countInState,
+  countSlotsForPlaces,
   toAttemptKey,
   toAttemptReport,
   toNodeAttempt,
@@ -20,6 +21,8 @@ import type { WorkingAttempt } from './running-items.js';
 import { isExpectedRefusal, isJobEndedFault, toIncompatibility } from '../output/store-faults.js';
 import type { AttemptServices } from './attempt-services.js';
 import { Attempt } from './attempt.js';
+import type { OpenAttempt } from './open-attempt.js';
+import { PlacedAttempt, takesPlace } from './places/placed-attempt.js';
 import { NothingFinishedError } from './stopping/early-finish.js';
 
 /** Maximum number of queued attempts that fetch their first page of items in advance (at most 1 MiB each). */
@@ -33,8 +36,8 @@ interface Machine {
 
 /** Starts and stops the attempts that the state machine has accepted. Reports the end of each to the state machine and to the leader. */
 export class OpenAttempts {
-  readonly #attempts = new Map<AttemptKey, Attempt>();
-  readonly #busy = new Map<Attempt, Promise<void>>();
+  readonly #attempts = new Map<AttemptKey, OpenAttempt>();
+  readonly #busy = new Map<OpenAttempt, Promise<void>>();
   readonly #reporter: AttemptReporter;
 
   constructor(
@@ -44,6 +47,7 @@ export class OpenAttempts {
     private readonly machine: Machine,
   ) {
     this.#reporter = new AttemptReporter(context.node, (finished) => context.bus.publish(attemptFinished, finished));
+    services.shared.countSlots = () => countSlotsForPlaces(this.#state);
   }
 
   get #state(): ExecutorState {
@@ -64,12 +68,12 @@ export class OpenAttempts {
   /** Stops the given items of a job, if they run now. */
   async abortItems(job: Assignment['job'], items: ReadonlySet<number>): Promise<void> {
     const attempts = [...this.#attempts.values()].filter(({ assignment }) => assignment.job === job);
-    await Promise.all(attempts.map((attempt) => attempt.aborter.abort(items)));
+    await Promise.all(attempts.map(async (attempt) => attempt.abortItems(items)));
   }
 
   prepare({ key, assignment }: AttemptEntry, spec: JobSpec | undefined): void {
     if (spec === undefined) return;
-    const attempt = new Attempt(this.services, spec, assignment);
+    const attempt = new (takesPlace(spec, assignment) ? PlacedAttempt : Attempt)(this.services, spec, assignment);
     this.#attempts.set(key, attempt);
     if (countInState(this.#state, 'queued') <= preparedMax) attempt.prepare();
   }
@@ -77,6 +81,7 @@ export class OpenAttempts {
   start(entry: AttemptEntry): void {
     const attempt = this.#attempts.get(entry.key);
     if (attempt === undefined) return;
+    if (attempt instanceof Attempt) this.services.shared.releaseEmpty();
     const traceparent = createAttemptTraceparent(attempt.spec.traceparent, entry.assignment);
     const attributes = { 'das.job': attempt.spec.job, 'das.part': entry.assignment.part };
     const running = withSpan('executor.attempt', { traceparent, attributes }, () => this.#runAttempt(entry, attempt));
@@ -85,7 +90,7 @@ export class OpenAttempts {
   }
 
   /** Runs an attempt and commits its output. Reports an error to the leader, unless the attempt was stopped. */
-  async #runAttempt({ slot: index = 0 }: AttemptEntry, attempt: Attempt): Promise<void> {
+  async #runAttempt({ slot: index = 0 }: AttemptEntry, attempt: OpenAttempt): Promise<void> {
     const free = (): void => {
       const key = toAttemptKey(attempt.assignment);
       if (this.#state.attempts.get(key)?.state === 'running') this.machine.handle({ kind: 'finished', key });
@@ -103,7 +108,7 @@ export class OpenAttempts {
     }
   }
 
-  #onError(attempt: Attempt, error: unknown): void {
+  #onError(attempt: OpenAttempt, error: unknown): void {
     const { assignment } = attempt;
     const key = toAttemptKey(assignment);
     // The code that removes an attempt also frees its slot. The kind of the error must not decide this, or the attempt could stay open forever.
@@ -172,7 +177,7 @@ export class OpenAttempts {
     this.#reportRefusal(assignment, new Attempt(this.services, spec, assignment));
   }
 
-  #reportRefusal(assignment: Assignment, attempt: Attempt | undefined): void {
+  #reportRefusal(assignment: Assignment, attempt: OpenAttempt | undefined): void {
     const reason = this.#state.draining ? 'the node stops' : 'the node was drained';
     this.#reporter.tell(toAttemptKey(assignment), assignment, {
       outcome: 'abandoned',
@@ -245,7 +250,7 @@ export class OpenAttempts {
     this.#reporter.tell(key, assignment, { outcome: 'abandoned', reason, ...prevented });
   }
 
-  #remove(key: AttemptKey): Attempt | undefined {
+  #remove(key: AttemptKey): OpenAttempt | undefined {
     const attempt = this.#attempts.get(key);
     this.#attempts.delete(key);
     return attempt;

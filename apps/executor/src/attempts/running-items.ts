@@ -9,6 +9,8 @@ export interface WorkingAttempt {
   readonly worker: PooledWorker;
   /** Time since the start of the current item (ms). */
   readonly itemMs: number;
+  /** The attempt has one item, and the position of its worker describes all jobs in it. */
+  readonly isPlaced?: boolean;
 }
 
 /** Describes the running items of this node on request. */
@@ -42,9 +44,10 @@ export class RunningItems {
     return (await Promise.all(lists)).flat().sort(([a], [b]) => b.ms - a.ms);
   }
 
-  async #listItemsOf({ spec, assignment, worker, itemMs }: WorkingAttempt): Promise<RunningDetail[]> {
+  async #listItemsOf({ spec, assignment, worker, itemMs, isPlaced }: WorkingAttempt): Promise<RunningDetail[]> {
     const { job, part, kind, from, to } = assignment;
     const shared = { job, part, node: this.node, ms: Math.round(itemMs) };
+    if (isPlaced === true) return [{ ...shared, step: 'map', item: from }];
     if (!worker.loaded || kind !== 'map') return [{ ...shared, step: worker.loaded ? kind : 'import' }];
     const { item = from, startedUpTo } = worker.runtime.readPosition();
     const oldest = Math.min(Math.max(item, from), to - 1);

@@ -23,6 +23,15 @@ import { toImportOutcome } from './parts/crash-outcomes.js';
 import type { PartContext, RunState } from './parts/part-context.js';
 import { toScriptContext } from './parts/work.js';
 
+/** The import of a script has failed. */
+export interface FailedImport {
+  /** Returns the commit for a part that has needed the worker. */
+  readonly toCommit: (context: PartContext) => Commit;
+}
+
+type ImportRun = Pick<RunState, 'bounds' | 'stopper' | 'setup'>;
+type ImportTask = Pick<PartContext, 'spec' | 'assignment' | 'signal'> & { readonly run: ImportRun };
+
 /** Prepares a worker for its first part: applies the limits of the job, and imports the script. */
 @Injectable()
 export class ScriptLoader {
@@ -40,7 +49,14 @@ export class ScriptLoader {
 
   /** If the import fails, returns a commit that reports the failure. @throws StoppedError. */
   async load(worker: PooledWorker, context: PartContext): Promise<Commit | undefined> {
-    const { spec, signal, run } = context;
+    return (await this.tryLoad(worker, context))?.toCommit(context);
+  }
+
+  /** Like {@link load}, for a worker that several parts can need. */
+  async tryLoad(
+    worker: PooledWorker,
+    { spec, assignment, signal, run }: ImportTask,
+  ): Promise<FailedImport | undefined> {
     const { bounds, stopper } = run;
     void worker.gone.then(new FolderWatch(worker, bounds, this.clock).start());
     const taking = this.code.take(spec, worker.process.addLayer !== undefined);
@@ -51,21 +67,24 @@ export class ScriptLoader {
     try {
       const failure = await this.#import(worker, spec, code, run);
       worker.loaded = failure === undefined;
-      return failure && failJob(context, createImportFailure(failure));
+      const masked = failure && run.setup.mask.hideInFailure(createImportFailure(failure));
+      return masked && { toCommit: (context) => failJob(context, masked) };
     } catch (error) {
       throwIfStopped(signal);
       if (!(error instanceof WorkerExitedError)) throw error;
       const timeout = stopper.reason === 'importing' ? createImportTimeoutFailure(stopper.importMs) : undefined;
-      const abort = stopper.reason === 'aborted' ? createAbortFailure(context.assignment.from) : undefined;
+      const abort = stopper.reason === 'aborted' ? createAbortFailure(assignment.from) : undefined;
       const { memory } = await stopper.readLimitHits();
       const limit = { memory, ended: worker.exceeded?.limit };
-      return createCommit(context, toImportOutcome(context, error.exit, timeout ?? abort, limit));
+      return {
+        toCommit: (context) => createCommit(context, toImportOutcome(context, error.exit, timeout ?? abort, limit)),
+      };
     } finally {
       cancel();
     }
   }
 
-  async #import(worker: PooledWorker, spec: JobSpec, code: LoadedCode, { bounds, setup }: RunState) {
+  async #import(worker: PooledWorker, spec: JobSpec, code: LoadedCode, { bounds, setup }: ImportRun) {
     await worker.limit(bounds, setup.processLimits, setup.scheduling);
     const files = spec.input.kind === 'blocks' && spec.input.files === true ? this.inputFiles : undefined;
     const script = await bindScript(worker, spec, code, files);

@@ -1,10 +1,11 @@
 import { isAbsolute } from 'node:path';
-import type { OutputPiece } from '@das/contracts';
+import type { Assignment, OutputPiece } from '@das/contracts';
+import type { SecretMask } from '@das/environments';
 import type { Clock, JobId, NodeId } from '@das/kernel';
 import { FolderObjectStorage, OutputStorage, type WritePage } from '@das/objects';
-import { CLOCK, NEW_ID, NODE_ID } from '@das/platform';
+import { CLOCK, LOGGER, type Logger, NEW_ID, NODE_ID } from '@das/platform';
 import { freeMemory } from '@das/platform/basics';
-import type { EvictionCause, LogListener, PooledWorker } from '@das/workers';
+import type { EvictionCause, LogBounds, LogListener, PooledWorker } from '@das/workers';
 import { Inject, Injectable } from '@nestjs/common';
 import { ItemOutputs } from '../commands/item-outputs.js';
 import { LiveOutput } from '../commands/live-output.js';
@@ -43,19 +44,18 @@ export class WorkerLogs {
     private readonly logs: JobLogsService,
     private readonly storage: OutputStorage,
     { DAS_OBJECTS: where = '' }: ExecutorSettings,
+    @Inject(LOGGER) private readonly log: Logger,
   ) {
     const folder = isAbsolute(where) ? new FolderObjectStorage(where) : undefined;
     this.#writePage = folder?.tryPut.bind(folder);
   }
 
   open(worker: PooledWorker, task: AttemptTask, run: RunState): WorkerLog {
-    const { node, clock, logs } = this;
     const { spec, assignment } = task;
     const { mask, hooks } = run.setup;
     // An exclusive job belongs to one program, which copies the log to its own streams.
     const isExclusive = spec.input.kind === 'blocks' && spec.input.open?.exclusive === true;
-    const context = { node, clock, logs, assignment, bounds: run.bounds, hasPartialLines: isExclusive };
-    const lines = new LogLines(context, mask);
+    const lines = this.openLines(assignment, run.bounds, mask, isExclusive);
     const onPrint: LogListener = (stream, text) => {
       if (stream === 'stderr') hooks?.watchStderr?.(mask.hideInText(text));
       lines.addLogText(stream, text);
@@ -72,6 +72,26 @@ export class WorkerLogs {
       },
     };
     return log;
+  }
+
+  openLines(assignment: Assignment, bounds: LogBounds, mask: SecretMask, hasPartialLines = false): LogLines {
+    const { node, clock, logs } = this;
+    return new LogLines({ node, clock, logs, assignment, bounds, hasPartialLines }, mask);
+  }
+
+  /** Returns a listener that adds the output of a shared worker to the log of this node, because its job is unknown. */
+  openUnowned(
+    { process: { pid } }: PooledWorker,
+    assignment: Assignment,
+    bounds: LogBounds,
+    mask: SecretMask,
+  ): LogListener {
+    const { node, clock, log } = this;
+    const logs: Pick<JobLogsService, 'add' | 'end'> = {
+      add: ({ stream }, lines) => log.info({ worker: pid, stream }, `a shared worker has printed: ${lines.join('\n')}`),
+      end: () => Promise.resolve(),
+    };
+    return new LogLines({ node, clock, logs, assignment, bounds, hasPartialLines: false }, mask).addLogText;
   }
 
   /** Adds a note to a job whose workers this node stops and starts again repeatedly. */

@@ -6,6 +6,7 @@ import { type Exit, drainEventLoop } from '@das/sandbox';
 import { throwIfStopped } from '@das/store-client';
 import {
   type EffectiveLimits,
+  type LanguageBinding,
   type PooledWorker,
   type RunResult,
   type ScriptFailure,
@@ -21,16 +22,38 @@ import type { DivisionListener, PartRecall } from './parts/part-recall.js';
 import type { PartResults } from './parts/part-results.js';
 import { EarlyFinish } from './stopping/early-finish.js';
 import { WorkerStopper, splitGraceMs } from './stopping/worker-stopper.js';
-import type { WorkerLog } from './worker-logs.js';
-
-/** Time by which the SIGTERM of a node can follow that of its worker (ms). */
-const shutdownLagMs = 1_000;
+import type { WorkerLog, WorkerLogs } from './worker-logs.js';
 
 interface RunListener {
   /** Called when the worker begins with the import or the part. */
   readonly onBegun: () => void;
   readonly onDivided: DivisionListener;
 }
+
+/** Returns the request for a worker of an attempt. */
+export const toBinding = (
+  { spec, assignment }: Pick<AttemptTask, 'spec' | 'assignment'>,
+  setup: WorkerSetup,
+  logs: WorkerLogs,
+): LanguageBinding => ({
+  ...setup.binding,
+  language: spec.language,
+  job: assignment.job,
+  generation: assignment.generation,
+  python: spec.options.python,
+  gpus: spec.options.gpus,
+  owner: spec.owner,
+  keepMs: spec.workerKey === undefined ? getOpenInput(spec)?.idleMs : sharedIdleMs,
+  // Only a failure in a reused worker causes a try beyond the retries of the job.
+  needsNewWorker: assignment.tries > spec.options.retries,
+  onRestarts: (cause) => logs.warnOfRestarts(assignment.job, cause),
+  // The worker of an attempt without a slot is as large as any other.
+  share: Math.min(1, assignment.slots || 1),
+});
+
+/** Returns whether a failure makes its worker unfit for other jobs. */
+export const isExceeded = ({ code, isExhausted }: ScriptFailure): boolean =>
+  code === 'ITEM_LIMIT' || code === 'ITEM_TIMEOUT' || isExhausted === true;
 
 /** The time in which an attempt has a worker: it acquires one, lets it import the script and run the items, and releases it. */
 export class WorkerRun {
@@ -64,7 +87,7 @@ export class WorkerRun {
   /** Returns the commit of the part. @throws the errors of `WorkerPools.acquire` and of {@link toRunCommit}. */
   async run(recall: PartRecall, listener: RunListener): Promise<Commit> {
     recall.current.enter('start');
-    const worker = await this.#acquire();
+    const worker = await this.services.workers.pools.acquire(toBinding(this.task, this.setup, this.services.logs));
     this.hasReusedWorker = worker.isReused;
     this.#releaseIfStopped(worker);
     // The log stays open until the worker is released, because a command can print until it has ended.
@@ -84,8 +107,8 @@ export class WorkerRun {
   }
 
   /** Must be called for each failure that the worker reports itself. */
-  noteFailure({ code, isExhausted }: ScriptFailure): void {
-    this.#hasExceededLimit ||= code === 'ITEM_LIMIT' || code === 'ITEM_TIMEOUT' || isExhausted === true;
+  noteFailure(failure: ScriptFailure): void {
+    this.#hasExceededLimit ||= isExceeded(failure);
   }
 
   /** A warm worker that has not begun the part can still serve other jobs. @throws StoppedError. */
@@ -93,25 +116,6 @@ export class WorkerRun {
     if (!this.task.signal.aborted || !worker.isReused) return;
     this.services.workers.pools.release(worker);
     throwIfStopped(this.task.signal);
-  }
-
-  #acquire(): Promise<PooledWorker> {
-    const { spec, assignment } = this.task;
-    return this.services.workers.pools.acquire({
-      ...this.setup.binding,
-      language: spec.language,
-      job: assignment.job,
-      generation: assignment.generation,
-      python: spec.options.python,
-      gpus: spec.options.gpus,
-      owner: spec.owner,
-      keepMs: spec.workerKey === undefined ? getOpenInput(spec)?.idleMs : sharedIdleMs,
-      // Only a failure in a reused worker causes a try beyond the retries of the job.
-      needsNewWorker: assignment.tries > spec.options.retries,
-      onRestarts: (cause) => this.services.logs.warnOfRestarts(assignment.job, cause),
-      // The worker of an attempt without a slot is as large as any other.
-      share: Math.min(1, assignment.slots || 1),
-    });
   }
 
   /** Holds the worker while `use` runs. Afterwards, the worker returns to its pool, or stops if it cannot run another part. */
@@ -230,11 +234,11 @@ export class WorkerRun {
     return results.addFiles(commit, worker, end.kind === 'ended' ? end.left : undefined);
   }
 
-  /** Slurm and systemd signal all processes, one after the other. A worker that dies of this has not crashed. @throws StoppedError. */
+  /** @throws StoppedError. */
   async #isShutdown(exit: Exit): Promise<boolean> {
     if (exit.signal !== 'SIGTERM' || this.stopper.reason !== undefined) return false;
-    const isRequested = await this.early.waitForRequest(shutdownLagMs);
+    const isShutdown = await this.early.isShutdown(exit);
     throwIfStopped(this.task.signal);
-    return isRequested;
+    return isShutdown;
   }
 }

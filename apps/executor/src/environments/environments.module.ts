@@ -8,6 +8,6 @@ import { Sandboxes } from './sandboxes.js';
 @Module({
   imports: [OutputModule, WorkersModule],
   providers: [EnvironmentsService, Sandboxes],
-  exports: [EnvironmentsService],
+  exports: [EnvironmentsService, Sandboxes],
 })
 export class EnvironmentsModule {}

@@ -19,8 +19,8 @@ const partialLineMs = 200;
 interface LogContext {
   readonly node: NodeId;
   readonly clock: Clock;
-  readonly logs: JobLogsService;
-  readonly assignment: Assignment;
+  readonly logs: Pick<JobLogsService, 'add' | 'end'>;
+  readonly assignment: Pick<Assignment, 'job' | 'part' | 'attempt'>;
   readonly bounds: LogBounds;
   /** The client shows the log as a stream, so it wants a line before its end. */
   readonly hasPartialLines: boolean;

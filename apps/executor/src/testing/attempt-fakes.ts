@@ -8,6 +8,7 @@ import type { LogListener, PooledWorker, RunResult } from '@das/workers';
 import { AttemptServices } from '../attempts/attempt-services.js';
 import { ExecutorShell } from '../attempts/executor-shell.js';
 import { PartResultsFactory } from '../attempts/parts/part-results.factory.js';
+import { SharedWorkers } from '../attempts/places/shared-workers.service.js';
 import { ScriptLoader } from '../attempts/script-loader.js';
 import { RecentAborts } from '../attempts/stopping/recent-aborts.js';
 import { WorkerLogs } from '../attempts/worker-logs.js';
@@ -35,6 +36,7 @@ export function createPrintingWorker(): PooledWorker {
     runtime: {
       ready: Promise.resolve(),
       waitsForUs: false,
+      places: undefined as never,
       readPosition: () => ({ item: 0, counter: 0 }),
       requestStop: quiet,
       readBegunEnd() {
@@ -103,7 +105,7 @@ export function createServices(clock: FakeClock, worker: PooledWorker, fakes: Fa
     workers,
     new ScriptLoader(node, clock, code as never, unused),
     unused,
-    new WorkerLogs(node, clock, createId, logs, unused, {} as never),
+    new WorkerLogs(node, clock, createId, logs, unused, {} as never, quietLog),
     new PartResultsFactory(
       clock,
       createId,
@@ -117,6 +119,7 @@ export function createServices(clock: FakeClock, worker: PooledWorker, fakes: Fa
       unused,
       unused,
     ),
+    new SharedWorkers(clock, workers, unused, unused, unused),
   );
 }
 

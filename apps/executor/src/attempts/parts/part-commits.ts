@@ -1,14 +1,16 @@
 /* Builds the commit of a part from the way in which its run has ended, and from what its sink has received. */
-import { type Failure, findTimeSlice } from '@das/contracts';
+import { type Failure, type Range, findTimeSlice, isSandboxed, listRangeItems } from '@das/contracts';
 import { ItemsFailedError } from '@das/environments';
 import {
   type Commit,
   type PartOutcome,
   type RecordedPart,
+  checkRetry,
   createBystanderFailure,
   divideRest,
   isInterrupted,
   toCrashOutcome,
+  toInDoubtOutcome,
   toPartOutcome,
   toRecallOutcome,
   toStoppedOutcome,
@@ -26,6 +28,7 @@ import {
 import { createCommandFailure } from '../../commands/command-failures.js';
 import { createRefusalFailure, isPermanent } from '../../output/store-faults.js';
 import { NothingFinishedError } from '../stopping/early-finish.js';
+import type { RecentAborts } from '../stopping/recent-aborts.js';
 import { addOrigin, createCommit, failJob, findItemText, toFailedOutcome } from './commit-request.js';
 import { addItemText, losesFiles, toEndedRun, toExitOutcome, withNewWorkerRetry } from './crash-outcomes.js';
 import type { PartContext, RunDetails } from './part-context.js';
@@ -143,6 +146,23 @@ export function toRecoveredCommit({ context, sink }: Part, { outcome, rows }: Re
   return createCommit(context, outcome, outcome.busyMs, outcome.sealed?.items);
 }
 
+/** Returns a commit if a `map` part has items that must not run. `moreInDoubt` are those that an earlier attempt has left in doubt. */
+export function findRefusal(
+  context: PartContext,
+  aborts: RecentAborts,
+  moreInDoubt: readonly Range[] = [],
+): Commit | undefined {
+  const { spec, assignment } = context;
+  const inDoubt = [...listRangeItems([...(spec.inDoubt ?? []), ...moreInDoubt], assignment.to, assignment.from)];
+  if (inDoubt.length > 0) return toFailedCommit(context, toInDoubtOutcome(assignment, inDoubt));
+  // Only a sandbox gives a try beyond the retries, and only to one item. A remote node knows nothing about the earlier run.
+  const canHaveEffects = !isSandboxed(spec) || assignment.to - assignment.from > 1 || context.mayHaveEffects();
+  const refused = checkRetry(assignment, { retries: spec.options.retries, mayHaveEffects: canHaveEffects });
+  if (refused !== undefined) return toFailedCommit(context, refused);
+  const aborted = aborts.list(assignment);
+  return aborted.length > 0 ? toAbortedCommit(context, aborted) : undefined;
+}
+
 /** Fails these ascending items without a run, because their client has aborted them. The others return to the leader. */
 export function toAbortedCommit(context: PartContext, items: readonly number[]): Commit {
   const describe = (item: number) => addOrigin(context, createAbortFailure(item));
@@ -150,7 +170,7 @@ export function toAbortedCommit(context: PartContext, items: readonly number[]):
 }
 
 /** Returns the commit for items that fail without a report of a worker. */
-export function toFailedCommit(context: PartContext, outcome: PartOutcome): Commit {
+function toFailedCommit(context: PartContext, outcome: PartOutcome): Commit {
   const failures = outcome.failures.map((one) =>
     addOrigin(context, { ...one, itemText: findItemText(context, one.item) }),
   );

@@ -55,6 +55,11 @@ export class PartInput implements PartItems {
     await this.#pages?.waitForFirst();
   }
 
+  /** Returns the next page, or undefined if the items are a range. */
+  readPage(): ReturnType<Pages> | undefined {
+    return this.#pages?.next();
+  }
+
   async *readTexts(): AsyncGenerator<string, void> {
     const { from, to } = this.assignment;
     if (this.#pages === undefined) for (let item = from; item < to; item++) yield this.findText(item) ?? '';

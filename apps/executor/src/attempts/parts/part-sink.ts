@@ -175,8 +175,8 @@ export class PartSink implements WorkSink {
 
   /** Adds what the command of a failed item has printed. */
   async addItemOutput(failure: ItemFailure, ending?: ItemEnding): Promise<ItemFailure> {
-    const outputs = this.#outputs;
-    if (ending === undefined && !outputs.has(failure.item)) return failure;
+    const outputs = this.context.run.log?.outputs;
+    if (outputs === undefined || (ending === undefined && !outputs.has(failure.item))) return failure;
     try {
       return { ...failure, output: await outputs.take(failure.item, ending, true) };
     } catch (error) {

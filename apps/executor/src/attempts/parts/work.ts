@@ -6,10 +6,12 @@ import {
   calculateStartGapMs,
   startLimits,
   listBlocks,
+  findPlace,
   findTimeSlice,
 } from '@das/contracts';
 import { startedItemsMax } from '@das/executor-core';
-import type { Overlap, Pages, Work, WorkerJournal } from '@das/workers';
+import { createAttemptTraceparent } from '@das/platform';
+import type { Overlap, Page, Pages, PlacedWork, Work, WorkerJournal } from '@das/workers';
 import { createOutputPages } from './store-pages.js';
 
 interface Inputs {
@@ -29,17 +31,33 @@ interface Inputs {
 export const toScriptContext = ({ context, callerContext }: JobSpec['options']): JobSpec['options']['context'] =>
   callerContext === undefined ? context : { ...context, callerContext };
 
+const describeAttempt = (spec: JobSpec, part: Assignment) => ({
+  job: part.job,
+  context: toScriptContext(spec.options),
+  part: part.part,
+  // A failed item is retried as a new part, and the attempts of the new part start at 1 again. `tries` counts the earlier parts.
+  attempt: part.tries + part.attempt,
+  // The items of a job that continues another one may have run in that job.
+  isRepeat: part.isRepeat ?? (spec.retry !== undefined || spec.options.resume === true || undefined),
+});
+
+/** Converts an assignment with a place to work for a shared worker. `page` has its item, unless the items are a range. */
+export const toPlacedWork = (spec: JobSpec, part: Assignment, page: Page | undefined): PlacedWork => ({
+  ...describeAttempt(spec, part),
+  traceparent: createAttemptTraceparent(spec.traceparent, part),
+  from: part.from,
+  line: page && Buffer.from(page.raw.buffer, page.raw.byteOffset, page.raw.length).toString(),
+  base: spec.input.kind === 'range' ? spec.input.from : undefined,
+  runningMax: part.place?.perWorker ?? 1,
+  timeoutMs: spec.options.timeoutMs,
+  wallMs: spec.options.limits?.wallMs,
+});
+
 /** Converts an assignment to work for a worker, including the source of its input. */
 export function toWork(spec: JobSpec, part: Assignment, inputs: Inputs): Work {
   const { store, signal } = inputs;
   const base = {
-    job: part.job,
-    context: toScriptContext(spec.options),
-    part: part.part,
-    // A failed item is retried as a new part, and the attempts of the new part start at 1 again. `tries` counts the earlier parts.
-    attempt: part.tries + part.attempt,
-    // The items of a job that continues another one may have run in that job.
-    isRepeat: part.isRepeat ?? (spec.retry !== undefined || spec.options.resume === true || undefined),
+    ...describeAttempt(spec, part),
     range: { from: part.from, to: part.to },
     traceparent: inputs.traceparent,
   };
@@ -53,7 +71,7 @@ export function toWork(spec: JobSpec, part: Assignment, inputs: Inputs): Work {
         items: toItems(spec, inputs.pages),
         mayHaveEffects: inputs.mayHaveEffects,
         runMs: inputs.endsAfterItem === true ? 0 : findTimeSlice(part)?.runMs,
-        overlap: toOverlap(spec.options),
+        overlap: isAlone(spec, part) ? undefined : toOverlap(spec.options),
         journal: inputs.journal,
         jobSlot: part.jobSlot && (part.jobSlot - 1) * (spec.options.itemsPerSlot ?? 1) + 1,
         endsAtFailure: spec.options.halt !== undefined || undefined,
@@ -86,6 +104,10 @@ const startsAheadMs = 100;
 
 const countStartsAhead = (rate: string | undefined): number | undefined =>
   rate === undefined ? undefined : Math.min(startLimits.countMax, Math.ceil(startsAheadMs / calculateStartGapMs(rate)));
+
+/** An item that could have had a place keeps its locks when it gets a worker to itself, as after a crash. */
+const isAlone = (spec: JobSpec, { from, to, items }: Assignment): boolean =>
+  to - from === 1 && items !== undefined && !spec.command && findPlace({ spec, sealed: true, items }) !== undefined;
 
 function toOverlap({ itemsPerSlot = 1, timeoutMs, limits: own }: JobSpec['options']): Overlap | undefined {
   if (itemsPerSlot === 1) return undefined;

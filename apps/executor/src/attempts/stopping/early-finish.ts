@@ -1,4 +1,5 @@
 import { type Cancel, type Clock, withTimeout } from '@das/kernel';
+import type { Exit } from '@das/sandbox';
 import type { PooledWorker, RuntimeWorker, WorkSink } from '@das/workers';
 
 /** Time in which a worker sends its finished results, although an item still runs (ms). Workers do this every 250 ms. */
@@ -8,6 +9,9 @@ const reportMs = 400;
  * itself, so only a blocked worker uses this time.
  */
 const overlapReportMs = 2_000;
+
+/** Time by which the SIGTERM of a node can follow that of its worker (ms). */
+const shutdownLagMs = 1_000;
 
 type Permits = { readonly wait: WorkSink['waitForStart'] };
 type StoppableWorker = Pick<RuntimeWorker, 'requestStop' | 'cutRun'>;
@@ -72,6 +76,11 @@ export class EarlyFinish {
       this.#onRequest = () => resolve(true);
     });
     return withTimeout(this.clock, waitMs, requested, () => false);
+  }
+
+  /** Slurm and systemd signal all processes, one after the other. A worker that dies of this has not crashed. */
+  async isShutdown({ signal }: Exit): Promise<boolean> {
+    return signal === 'SIGTERM' && this.waitForRequest(shutdownLagMs);
   }
 
   /** Ends the worker after its commit was prepared. With `halt: soon`, what its items left running lives on. */
