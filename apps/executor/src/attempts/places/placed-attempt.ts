@@ -28,12 +28,7 @@ const noSetup: WorkerSetup = { binding: {}, script: {}, mask: noMask };
 
 /** Returns whether an attempt shares its worker. A command has its own processes, and a try beyond the retries needs a new worker. */
 export const takesPlace = (spec: JobSpec, { place, tries, from, to }: Assignment): boolean =>
-  place !== undefined &&
-  to - from === 1 &&
-  spec.language === 'javascript' &&
-  isSandboxed(spec) &&
-  !spec.command &&
-  tries <= spec.options.retries;
+  place !== undefined && to - from === 1 && isSandboxed(spec) && !spec.command && tries <= spec.options.retries;
 
 /** One run of a single item, in a worker that also runs the items of other jobs. It never stops that worker itself. */
 export class PlacedAttempt implements OpenAttempt, RunState {

@@ -9,11 +9,16 @@ import select
 import struct
 import threading
 from collections import deque
+from itertools import count
 from time import time
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
+    from collections.abc import Callable
+
     from das_sandbox.json_types import JsonObject
+
+    Send = Callable[[str, bytes], None]
 
 FD = 3
 # Maximum size of a frame (bytes). A frame can contain a result of 16 MiB and a header.
@@ -34,6 +39,8 @@ class Message:
     INPUT_ENDED = 'E'
     BLOCK_STORED = 'A'
     REPLY = 'V'
+    PLACE = 'P'
+    CANCEL = 'G'
     # To the executor.
     READY = 'R'
     INSPECTED = 'I'
@@ -48,6 +55,9 @@ class Message:
     CALL = 'C'
     OBJECT_BYTES = 'U'
     ENDED = 'X'
+    OF_ITEM = 'M'
+    PRINTED = 'G'
+    BOUND = 'J'
 
 
 class Closed(BaseException):
@@ -64,7 +74,9 @@ class Channel:
         self._input = io.BufferedReader(io.FileIO(FD, closefd=False), 1 << 16)
         # Frames that arrived while the worker waited for a reply. They contain at most all items of the running part.
         self._ahead: deque[tuple[str, bytes]] = deque()
-        self._asked = 0
+        self._numbers = count(1)
+        # The functions that pass a reply to the thread that waits for it, by the number of its request.
+        self._waiting_threads: dict[int, Callable[[JsonObject], None]] = {}
         self._writing = threading.Lock()
 
     def read(self) -> tuple[str, bytes]:
@@ -81,23 +93,39 @@ class Channel:
             return self._ahead.popleft()
         return self._next() if self._has_input() or select.select([FD], [], [], 0)[0] else None
 
+    def put_back(self, frame: tuple[str, bytes]) -> None:
+        self._ahead.appendleft(frame)
+
     @property
     def ours(self) -> bool:
         """Returns whether the current process is the worker, and not a process that the script forked."""
         return os.getpid() == self._pid
 
-    def tell(self, question: JsonObject) -> int:
+    def tell(self, question: JsonObject, send: Send | None = None) -> int:
         """Sends a request and does not wait for the reply, which is ignored. Returns the number of the request."""
-        self._asked += 1
-        self.send_json(Message.CALL, {'id': self._asked, **question})
-        return self._asked
+        number = next(self._numbers)
+        (send or self.send)(Message.CALL, dumps({'id': number, **question}))
+        return number
 
-    def ask(self, question: JsonObject) -> JsonObject:
+    def ask_in_thread(self, question: JsonObject, send: Send) -> JsonObject:
+        """Like `ask`, for a thread that must not read. The reading thread must give each reply to `pass_to_thread`."""
+        from queue import SimpleQueue
+
+        number, replies = next(self._numbers), SimpleQueue()
+        self._waiting_threads[number] = replies.put
+        send(Message.CALL, dumps({'id': number, **question}))
+        return replies.get()
+
+    def pass_to_thread(self, reply: JsonObject) -> None:
+        if put := self._waiting_threads.pop(reply['id'], None):
+            put(reply)
+
+    def ask(self, question: JsonObject, send: Send | None = None) -> JsonObject:
         """Sends a request and returns the reply. A signal handler of the script can end the wait with an exception. The
         channel then stays usable."""
         import json
 
-        number = self.tell(question)
+        number = self.tell(question, send)
         while True:
             if not self._has_input():
                 select.select([FD], [], [])
@@ -108,6 +136,7 @@ class Channel:
             answer = json.loads(payload)
             if answer['id'] == number:
                 return answer
+            self.pass_to_thread(answer)
             if 'untilMs' in answer:
                 # This permit belongs to another item, so it is kept for `poll`.
                 self._ahead.append((kind, payload))
@@ -172,7 +201,7 @@ class Channel:
                 raise Closed from None
 
 
-def create_frame(kind: str, *chunks: bytes) -> bytes:
+def create_frame(kind: str, *chunks: bytes | memoryview) -> bytes:
     return b''.join((HEAD.pack(sum(map(len, chunks)), ord(kind)), *chunks))
 
 

@@ -12,7 +12,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from types import ModuleType
 
-    from .heads import PartHead, ScriptHead
+    from .heads import ScriptHead
 
 FOLDER = '.das-import'
 DATA = 'job.json'
@@ -88,9 +88,9 @@ class ChildImports:
             self._folder = path if os.access(path, os.X_OK) else '/proc/self/cwd/' + FOLDER
             sys.path.append(self._folder)
 
-    def change_job(self, head: PartHead) -> None:
+    def change_job(self, job: str | None, context: object) -> None:
         """Describes another job to the child processes that a shared worker starts from now on."""
-        self._data.update(job=head['job'], context=head.get('context', {}))
+        self._data.update(job=job, context=context)
         with contextlib.suppress(OSError):
             self._write(DATA, json.dumps(self._data))
 

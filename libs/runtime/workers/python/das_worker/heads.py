@@ -9,6 +9,9 @@ from typing_extensions import NotRequired as Opt
 
 InspectHead = TypedDict('InspectHead', {'codeFolder': Opt[str], 'filename': str, 'folder': Opt[str],
     'language': Literal['command', 'javascript', 'python'], 'text': str})
+PlaceHead = TypedDict('PlaceHead', {'attempt': int, 'base': Opt[int], 'context': Opt[dict[str, Any]], 'from': int,
+    'id': int, 'isRepeat': Opt[bool], 'job': str, 'line': Opt[str], 'part': str, 'runningMax': int,
+    'timeoutMs': Opt[float], 'traceparent': Opt[str], 'wallMs': Opt[float]})
 WriteConfinement = TypedDict('WriteConfinement', {'devices': list[str], 'version': int, 'writable': list[str]})
 OwnEnvironment = TypedDict('OwnEnvironment', {'codeAt': Opt[int], 'codeFolder': Opt[str],
     'confinement': Opt[WriteConfinement], 'folder': str, 'ignoredSignals': Opt[list[int]], 'isRemote': Opt[bool],
@@ -57,4 +60,4 @@ GatherHead = TypedDict('GatherHead', {'attempt': int, 'context': Opt[dict[str, A
 MainHead = TypedDict('MainHead', {'attempt': int, 'context': Opt[dict[str, Any]], 'from': int, 'hasInput': bool,
     'isRepeat': Opt[bool], 'job': str, 'kind': Literal['main'], 'part': str, 'to': int, 'traceparent': Opt[str]})
 StoredBlock = TypedDict('StoredBlock', {'digest': str, 'from': int, 'no': int, 'to': int})
-PartHead = Union[GatherHead, MainHead, MapHead, ReduceHead, SplitHead]
+PartHead = Union[GatherHead, MainHead, MapHead, PlaceHead, ReduceHead, SplitHead]

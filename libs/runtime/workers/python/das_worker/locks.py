@@ -6,7 +6,7 @@ from __future__ import annotations
 import re
 import threading
 
-from .channel import Channel, Closed
+from .channel import Closed
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -14,6 +14,9 @@ if TYPE_CHECKING:
     from typing import Any
 
     from das_sandbox.json_types import JsonObject
+
+    from .channel import Channel
+    from .placed_item import PlacedItem
 
 NAME = re.compile(r'[A-Za-z0-9][A-Za-z0-9._:-]{0,127}\Z')
 TTL_S = (0.1, 3600)
@@ -41,7 +44,7 @@ class Locks:
     """The locks of the running part. `run` increases with every part. So a lock object of an earlier part cannot
     release a lock of a later part."""
 
-    def __init__(self, channel: Channel) -> None:
+    def __init__(self, channel: Channel | PlacedItem) -> None:
         self.channel = channel
         self.run = 0
         self.running = False
@@ -50,6 +53,10 @@ class Locks:
         self.held: dict[str, Lock] = {}
         # Called before each request for a lock of the running part.
         self.on_request: Callable[[], None] = lambda: None
+
+    def find(self) -> Locks:
+        """Returns the locks of the running code. `Places` replaces this method, because each of its items has its own."""
+        return self
 
     def begin(self, is_shared: bool) -> None:
         self.is_shared = is_shared
@@ -67,7 +74,7 @@ class Locks:
     def teach(self, das: Any) -> None:
         """Adds the lock functions to the module that scripts import."""
         das.LockError, das.LockTimeout, das.LockLost = LockError, LockTimeout, LockLost
-        das.lock = lambda name, ttl=30, wait=60: Lock(self, name, ttl, wait)
+        das.lock = lambda name, ttl=30, wait=60: Lock(self.find(), name, ttl, wait)
 
     def check(self, function: str = 'das.lock', error: type[Exception] = LockError) -> None:
         """Raises `error` if the script cannot send requests to the executor now."""

@@ -41,7 +41,7 @@ if TYPE_CHECKING:
 
     from das_sandbox.json_types import JsonObject
 
-    from .heads import MapHead, PartHead, ScriptHead
+    from .heads import MapHead, PartHead, PlaceHead, ScriptHead
 
 
 class Worker:
@@ -52,6 +52,7 @@ class Worker:
         self.watcher = Watcher(state)
         self.tracing = ScriptTracing(state)
         self.script = None
+        self.places = None
         self.left_files = None
         self.left = None
 
@@ -69,6 +70,8 @@ class Worker:
                 self.load(json.loads(payload))
             elif kind == Message.BEGIN:
                 self.run(json.loads(payload))
+            elif kind == Message.PLACE:
+                self.run_places(json.loads(payload))
             # Other frames are ignored. They contain input for an earlier part, which has already ended.
 
     def load(self, head: ScriptHead) -> None:
@@ -99,9 +102,24 @@ class Worker:
         self.script, failure = load(head, self.state)
         self.left = self.left_files.find()
         flush_prints()
+        if isinstance(self.script, Script) and self.script.is_bound:
+            self.channel.send(Message.BOUND)
         self.channel.send_json(Message.LOADED, {'failure': failure})
 
+    def run_places(self, head: PlaceHead) -> None:
+        if self.places is None:
+            # Imported late, because asyncio would delay the start of all other workers.
+            from .places import Places
+
+            assert isinstance(self.script, Script)
+            self.places = Places(self.channel, self.state, self.script)
+        with self.tracing.trace_part(None):
+            self.places.serve(head)
+
     def run(self, head: PartHead) -> None:
+        if self.places is not None:
+            self.places.close()
+            self.places = None
         script, left_files = self.script, self.left_files
         assert script and left_files, 'the executor has sent a part before the script was loaded'
         if isinstance(script, Script) and head['job'] != script.das.job:

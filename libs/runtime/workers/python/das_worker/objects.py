@@ -34,10 +34,10 @@ ObjectError.__module__ = 'das'
 
 def teach(das: Any, state: State) -> None:
     """Adds the object functions to the module that scripts import."""
-    channel, check = state.locks.channel, state.locks.check
+    locks = state.locks
 
     def answer(question: JsonObject, key: str) -> str:
-        reply = channel.ask(question)
+        reply = locks.find().channel.ask(question)
         if key not in reply:
             raise ObjectError(reply.get('reason', 'the object is unavailable'))
         return reply[key]
@@ -48,7 +48,7 @@ def teach(das: Any, state: State) -> None:
         @wraps(function)
         def call(*args: Any, **kwargs: Any) -> str:
             call_in_main = state.call_in_main
-            if call_in_main and channel.ours and threading.current_thread() is not threading.main_thread():
+            if call_in_main and locks.channel.ours and threading.current_thread() is not threading.main_thread():
                 return call_in_main(lambda: function(*args, **kwargs))
             return function(*args, **kwargs)
 
@@ -59,13 +59,13 @@ def teach(das: Any, state: State) -> None:
         """Returns the path of a read-only file with the object. The file exists until the end of the part."""
         if not isinstance(sha256, str) or not NAME.match(sha256):
             raise ValueError('das.object: expected a SHA-256 with 64 hexadecimal digits, received %.100r' % (sha256,))
-        check('das.object', ObjectError)
+        locks.find().check('das.object', ObjectError)
         return answer({'op': 'open', 'sha256': sha256}, 'path')
 
     @move_to_main
     def put(data: bytes | bytearray | memoryview | str | PathLike[str]) -> str:
         """Stores bytes or the content of a file, and returns the SHA-256. The object is kept as long as the job."""
-        check('das.put', ObjectError)
+        locks.find().check('das.put', ObjectError)
         if isinstance(data, (bytes, bytearray, memoryview)):
             view = memoryview(data).cast('B')
             pages = (view[at : at + PAGE] for at in range(0, len(view), PAGE))
@@ -75,7 +75,7 @@ def teach(das: Any, state: State) -> None:
 
     def send(pages: Iterable[bytes | memoryview]) -> str:
         for page in pages:
-            channel.send(Message.OBJECT_BYTES, page)
+            locks.find().channel.send(Message.OBJECT_BYTES, page)
             state.advance()
         started = current.get()
         return answer({'op': 'store', 'item': started.number if started else state.view[0]}, 'sha256')

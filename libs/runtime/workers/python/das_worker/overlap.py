@@ -9,10 +9,9 @@ from collections import deque
 from time import monotonic
 from typing import Protocol
 
-from . import failures
 from .channel import FD, U32, Channel, Closed, Message, is_valid
 from .reporting import begin_slice, get_failures_max
-from .started import Started
+from .started import Started, choose_tick_s
 from .state import REPORT, current
 
 TYPE_CHECKING = False
@@ -28,8 +27,6 @@ if TYPE_CHECKING:
     # A function encodes an outcome outside of the event loop.
     Running = asyncio.Future[Outcome | Callable[[], Outcome]]
 
-# Maximum time between two checks of the timeouts (seconds).
-TICK_S = 0.25
 # No item starts while the outcomes that wait for an earlier item have this size (bytes).
 RECORDED_BYTES_MAX = 8 * 1024 * 1024
 
@@ -53,9 +50,7 @@ class Overlap:
         self._channel, self._state, self._loop, self._runner = channel, state, loop, runner
         assert 'overlap' in head
         self._most = head['overlap']
-        self._timeout_s = self._most.get('timeoutMs', float('inf')) / 1000
-        self._wall_s = self._most.get('wallMs', float('inf')) / 1000
-        self._tick_s = min(TICK_S, self._timeout_s / 4, self._wall_s / 10)
+        self._tick_s = choose_tick_s(self._most)
         self._next, self._to = head['from'], head['to']
         self._arrived = self._next if head.get('base') is None else self._to
         self._unreported: deque[Started] = deque()
@@ -143,20 +138,15 @@ class Overlap:
     def _collect(self) -> None:
         """Records the items that have ended, and gives up those that have exceeded a time limit."""
         now = monotonic()
-        # A longer time means that the whole worker stood still, which is not the fault of each item.
-        passed_s, self._checked_at = min(now - self._checked_at, 2 * self._tick_s), now
+        checked_at, self._checked_at = self._checked_at, now
         for item, future in list(self._running.items()):
-            item.idle_s += passed_s
-            item.ran_s += min(passed_s, now - item.since)
             if future.done():
                 outcome = future.result()
                 self._end(item, outcome() if callable(outcome) else outcome)
             elif self._state.view[2] >= REPORT:
                 self._give_up(item, {'code': 'ITEM_INTERRUPTED', 'message': 'stopped'})
-            elif item.idle_s >= self._timeout_s + 2 * self._tick_s:
-                self._give_up(item, {'code': 'ITEM_TIMEOUT', 'message': 'no progress'})
-            elif item.ran_s >= self._wall_s:
-                self._give_up(item, failures.by_limit('wall') or {})
+            elif excess := item.find_excess(self._most, checked_at, now, self._tick_s):
+                self._give_up(item, excess)
         # The executor stops the worker only if this loop no longer runs.
         self._state.view[4] += 1
 

@@ -50,8 +50,12 @@ class NoThread(Exception):
 
 def map_at_once(channel: Channel, code: Script | Command, state: State, head: MapHead) -> JsonObject:
     """Runs a `map` part with several items at once. Returns the content of the message `ENDED`."""
+    assert 'overlap' in head
     try:
-        runner = CommandItems(channel, code, head) if isinstance(code, Command) else ScriptItems(code, state, head)
+        if isinstance(code, Command):
+            runner = CommandItems(channel, code, head)
+        else:
+            runner = ScriptItems(code, state, head['overlap']['runningMax'], head['buckets'], head.get('base'))
     except TypeError as fault:
         return {'fatal': failures.describe(fault, str(fault), with_traceback=False)}
     shared = state.output.share() if state.output and isinstance(runner, ScriptItems) else None
@@ -60,11 +64,14 @@ def map_at_once(channel: Channel, code: Script | Command, state: State, head: Ma
     except Hopeless as fault:
         return {'fatal': fault.failure()}
     except NoThread as fault:
-        # A retry would succeed, because it runs each item alone. The job would then be slow without a visible reason.
-        hint = 'lower --items-per-slot, or raise --limit processes'
-        return {'fatal': {'code': 'ITEM_LIMIT', 'message': str(fault), 'hint': hint}}
+        return {'fatal': explain_no_thread(fault)}
     left = shared.find() if shared else None
     return end if left is None else {'fatal': explain_shared_file(left)}
+
+
+def explain_no_thread(fault: NoThread) -> JsonObject:
+    """A retry would succeed, because it runs each item alone. The job would then be slow without a visible reason."""
+    return {'code': 'ITEM_LIMIT', 'message': str(fault), 'hint': 'lower --items-per-slot, or raise --limit processes'}
 
 
 def explain_shared_file(name: str) -> JsonObject:
@@ -96,7 +103,7 @@ def record(state: State, number: int, outcome: Outcome) -> Outcome:
 
 
 class ScriptItems:
-    def __init__(self, script: Script, state: State, head: MapHead) -> None:
+    def __init__(self, script: Script, state: State, threads: int, buckets: int = 0, base: int | None = None) -> None:
         # Raises TypeError if the script has no such function.
         script.caller('map', 1)
         self.loop = script.get_loop()
@@ -105,9 +112,8 @@ class ScriptItems:
         self._extra = (script.params,) if wants_params(self._function, 1) else ()
         self._is_async = is_async(self._function) or inspect.isasyncgenfunction(self._function)
         self._to_line = encode_exact if script.has('gather') else encode
-        self._pairs = Pairs(script, head['buckets']) if head['buckets'] else None
-        assert 'overlap' in head
-        self._base, self._threads = head.get('base'), head['overlap']['runningMax']
+        self._pairs = Pairs(script, buckets) if buckets else None
+        self._base, self._threads = base, threads
         self._waiting: deque[bytes] = deque()
         # The items that are not reported, with the function that deletes their files.
         self._started: dict[int, tuple[object, ExitStack]] = {}
@@ -167,6 +173,9 @@ class ScriptItems:
                 outcome = self._to_outcome(self._script.drain(value) if type(value) is ASYNC_GENERATOR else value)
         except BaseException as thrown:
             return self._raise(number, item, thrown.cause if isinstance(thrown, PairsError) else thrown)
+        return self._record(number, outcome)
+
+    def _record(self, number: int, outcome: Outcome) -> Outcome:
         return record(self._state, number, outcome)
 
     def _to_outcome(self, value: object) -> Outcome:
@@ -177,7 +186,7 @@ class ScriptItems:
 
     def _raise(self, number: int, item: object, thrown: BaseException) -> Outcome:
         with self._encoding:
-            return record(self._state, number, to_thrown(number, thrown, item))
+            return self._record(number, to_thrown(number, thrown, item))
 
     def fail(self, number: int, failure: JsonObject) -> Outcome:
         with self._encoding:

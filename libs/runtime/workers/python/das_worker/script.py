@@ -9,20 +9,20 @@ import os
 import sys
 import types
 
-from . import child_imports, failures, objects, retrying
+from . import child_imports, failures
 from .channel import Closed
+from .das_module import make_das
 from .definitions import FUNCTIONS, MAP_ALIAS, find_names, read_source
 from .encode import decode_lines
 from .exact import decode_exact
 from .files import open_files
-from .output_folder import find_output_dir
 from .own_environment import avoid_listing_home, check_unchanged, enter_folder, find_code_folder
 from .streams import Streams
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from asyncio import AbstractEventLoop
-    from collections.abc import Callable, Iterator
+    from collections.abc import Callable, Iterator, Mapping
     from typing import Any
 
     from .heads import PartHead, ScriptHead
@@ -56,6 +56,8 @@ class Script:
         enter_folder(head)
         code = compile(text, name, 'exec', dont_inherit=True)
         self.streams.load(lambda: exec(code, self.module.__dict__))
+        # True if the script can have kept `das.context`, so that items of different jobs must not overlap.
+        self.is_bound = 'context' in self.das._read
         check_unchanged(head, self.module)
         self.functions = defined_functions(self.module, text, head)
         self.decode_items = decode_exact if self.has('split') else decode_lines
@@ -64,18 +66,23 @@ class Script:
         return callable(self.functions[name])
 
     def begin(self, head: PartHead) -> None:
-        """Sets the properties of the module `das` that describe the current part."""
-        if head['job'] != self.das.job:
-            self._children.change_job(head)
+        self.streams.begin(head['kind'], 'overlap' in head)
+        self.describe_part(head)
+        self.das._record_piece = self._records.add_piece if head['kind'] == 'map' and 'overlap' not in head else None
+
+    def describe_part(self, head: Mapping[str, Any]) -> None:
+        """Sets the properties of the module `das` for all code that belongs to no item in a place."""
+        job, context = head.get('job'), head.get('context', {})
+        if job != self.das.job:
+            self._children.change_job(job, context)
             # The dict stays the same, so that `from das import context` never shows the values of an earlier job.
             self.das.context.clear()
-            self.das.context.update(head.get('context', {}))
-        self.streams.begin(head)
-        self.das.job = head['job']
-        self.das.part = head['part']
-        self.das.attempt = head['attempt']
+            self.das.context.update(context)
+        self.das.job = job
+        self.das.part = head.get('part')
+        self.das.attempt = head.get('attempt')
         self.das.is_repeat = head.get('isRepeat', False)
-        self.das._record_piece = self._records.add_piece if head['kind'] == 'map' and 'overlap' not in head else None
+        self.das._record_piece = None
         self.das.traceparent = head.get('traceparent')
         if self.das.traceparent:
             os.environ['TRACEPARENT'] = self.das.traceparent
@@ -198,29 +205,3 @@ def wants_params(function: Callable[..., Any], given: int) -> bool:
         return False
     following = places[given]
     return following.default is inspect.Parameter.empty or following.name == 'params'
-
-
-def make_das(head: ScriptHead, state: State) -> Any:
-    das: Any = types.ModuleType('das', 'Describes the current job to the script.')
-    das.params = head['params']
-    das.node = head['node']
-    das.job = head['job']
-    das.context = head.get('context', {})
-    das.part = None
-    das.attempt = None
-    das.is_repeat = False
-    das.traceparent = None
-    das.cancelled = lambda: state.are_results_discarded
-    das.output_dir = lambda: find_output_dir(state.output)
-
-    def progress(share: float | None = None) -> None:
-        """Reports progress, so that the attempt is not stopped because of the job's timeout."""
-        if share is not None:
-            float(share)
-        state.advance()
-
-    das.progress = progress
-    state.locks.teach(das)
-    retrying.teach(das)
-    objects.teach(das, state)
-    return das

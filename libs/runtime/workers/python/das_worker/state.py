@@ -19,6 +19,7 @@ if TYPE_CHECKING:
     from .journal import Journal
     from .locks import Locks
     from .output_folder import OutputFolder
+    from .placed_item import PlacedItem
     from .started import Started
 
 FILE = '.das-progress'
@@ -73,6 +74,13 @@ class State:
         """The value of `das.cancelled()`. SIGTERM alone is not sufficient, because Slurm sends it to all processes. The
         executor would then commit the result of an item that has returned early."""
         return self._ours and self.view[2] >= CANCEL
+
+    def find_placed(self) -> PlacedItem | None:
+        """Returns the item in a place to which the running code belongs. `Places` replaces this method and the next."""
+        return None
+
+    def list_running(self) -> Collection[Started]:
+        return list(self.running)
 
     def advance(self) -> None:
         self.view[4] += 1

@@ -22,8 +22,6 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Mapping, Sequence
     from typing import Any
 
-    from .heads import PartHead
-
 # Each item pays for each generator.
 SOURCES_MAX = 1_000
 TOO_MANY = (
@@ -106,9 +104,9 @@ class Streams:
         source = to_source(generator)
         source.reseed(blake2b(b'%s%d' % (source.digest(), number), digest_size=32).digest())
 
-    def begin(self, head: PartHead) -> None:
+    def begin(self, kind: str, is_shared: bool) -> None:
         """`split` and `main` run once, so they continue the numbers of the load, as in a plain program."""
-        self._kind, self.is_shared, self.item = head['kind'], 'overlap' in head, None
+        self._kind, self.is_shared, self.item = kind, is_shared, None
         self.sources[:] = filter(is_used, self.sources)
         for source in self.sources:
             source.expected = None

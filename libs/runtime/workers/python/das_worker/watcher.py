@@ -54,4 +54,4 @@ class Watcher:
                     os.pwrite(self._state.handle, b'\n%s\n' % reply.encode(), REPLY_AT)
 
     def _list_items(self) -> list[tuple[int, int]]:
-        return [(one.number, round((monotonic() - one.since) * 1000)) for one in list(self._state.running)]
+        return [(one.number, round((monotonic() - one.since) * 1000)) for one in self._state.list_running()]

@@ -5,7 +5,7 @@ import type { ShellTemplate } from '../command/shell-template.js';
 import type { ScriptJob } from '../ports/script.js';
 import type { WorkHead } from '../protocol/executor-messages.js';
 
-export type { InspectHead } from '../protocol/executor-messages.js';
+export type { InspectHead, PlaceHead } from '../protocol/executor-messages.js';
 export type ScriptHead = Omit<ScriptJob, 'command'>;
 
 /** A command with parsed placeholders. */

@@ -37,6 +37,7 @@ const modules = [
   'generators',
   'seed_watch',
   'streams',
+  'das_module',
   'script',
   'pairs',
   'outcomes',
@@ -66,13 +67,15 @@ const modules = [
   'overlap',
   'overlap_items',
   'tracing',
+  'placed_item',
+  'places',
   'watcher',
   'main',
 ];
 
 /** The standard modules that the worker imports within functions, and the codecs that it names. */
 export const lateImports: readonly string[] = [
-  ...'asyncio fcntl gzip hashlib json shutil subprocess sys threading traceback'.split(' '),
+  ...'asyncio fcntl gzip hashlib json queue shutil subprocess sys threading traceback'.split(' '),
   ...['ascii', 'latin_1', 'utf_16', 'utf_8_sig'].map((name) => `encodings.${name}`),
 ];
 
