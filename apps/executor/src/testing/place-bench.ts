@@ -82,7 +82,7 @@ export class PlaceBench {
       traceparent: `00-${String(this.#jobs).padStart(32, '0')}-b7ad6b7169203331-01`,
     };
     const place = { key: this.#key, perWorker: 5 };
-    const assignments = [createAssignment({ job, lines: `"${item}"\n`, place, ...more } as Partial<Assignment>)];
+    const assignments = [createAssignment({ job, lines: `"${item}"\n`, place, ...more })];
     await this.leader.request(assignParts, { leaderRef, spec, assignments }, { node });
     return job;
   }

@@ -34,7 +34,7 @@ listeners.push(() => ({ ${names} } = values));`;
 }
 
 const itemNames = /\b(?:job|context|part|attempt|isRepeat|traceparent)\b/;
-const staticImport = /\bimport\s*(?:[\w$]+\s*,?\s*)?(?:\{([^{}]*)\}\s*)?from\s*(['"])das\2/g;
+const staticImport = /\bimport\s*(?:[\w$]+(?:\s*,\s*|\s+))?(?:\{([^{}]*)\}\s*)?from\s*(['"])das\2/g;
 
 /** Returns whether a module that imports `das` can reach a named export that differs between jobs. In doubt, returns true. */
 export function mayBindJob(code) {

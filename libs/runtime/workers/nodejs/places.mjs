@@ -126,7 +126,7 @@ export class Places {
   /** Returns a running item, if all of them belong to one job. */
   findOnlyJob() {
     const [first] = this.#running.values();
-    return this.#running.values().every(({ job }) => job === first.job) ? first : undefined;
+    return [...this.#running.values()].every(({ job }) => job === first.job) ? first : undefined;
   }
 
   /** Records progress of the current item. If the item is unknown, the progress counts for all. */
@@ -176,7 +176,7 @@ export class Places {
   #mayStart({ job, attempt, isRepeat = false }) {
     if (this.state.ending.hasBegun && this.#hasRunItem) return false;
     const isAlike = (item) => item.job === job && item.attempt === attempt && item.isRepeat === isRepeat;
-    return !this.script.isBound || this.#running.values().every(isAlike);
+    return !this.script.isBound || [...this.#running.values()].every(isAlike);
   }
 
   async #run(item) {

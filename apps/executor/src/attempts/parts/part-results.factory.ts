@@ -31,7 +31,7 @@ export class PartResultsFactory {
     private readonly inputFiles: InputFiles,
   ) {}
 
-  create(task: AttemptTask, run: RunState, environment: Pick<Environment, 'onCommit'>): PartResults {
+  create(task: AttemptTask, run: RunState, environment: Partial<Environment>): PartResults {
     const { clock, workers, store, outputBudget, fileSpool, logs, locks } = this;
     const starts = run.early.withhold(new StartPermits(this.starts, task.assignment.job, task.input.signal));
     const objects = this.#createScriptObjects(task, run);

@@ -57,8 +57,8 @@ describe('on one slot', () => {
       const waiting = await startNeighbour();
       const { failures } = await bench.waitForCommit(await bench.assign('fail'));
       expect(failures).toMatchObject([{ code: 'ITEM_RAISED', message: expect.stringContaining('broken') }]);
-      const { job } = await bench.run('store');
-      expect(await readLog(job as JobId)).toEqual([`begin ${job}`, job, `end ${job}`]);
+      const job = (await bench.run('store'))['job'] as JobId;
+      expect(await readLog(job)).toEqual([`begin ${job}`, job, `end ${job}`]);
       bench.nodeLog.seen.length = 0;
       await bench.run('raw');
       await bench.nodeLog.first((line) => line.includes('unowned'));
@@ -132,6 +132,21 @@ describe('on one slot', () => {
     bench.use({ ...placeScripts.javascript, text: 'throw new Error("no module")' });
     for (const job of await Promise.all([bench.assign(''), bench.assign('')]))
       expect((await bench.waitForCommit(job)).fatal).toMatchObject({ code: 'SCRIPT_IMPORT' });
+  });
+
+  it('stops an import that no job waits for any more', async () => {
+    bench.use({
+      ...placeScripts.javascript,
+      text: "if (require('das').context.hangs) for (console.log('import');;);\nexports.map = () => ({});",
+      filename: 'job.cjs',
+    });
+    const first = await bench.assign('', { context: { hangs: true } });
+    const printed = Promise.withResolvers<void>();
+    const stopFollowing = await bench.store.events.follow(first, { after: 0 }, () => printed.resolve());
+    await printed.promise;
+    stopFollowing();
+    await bench.stop(first);
+    expect(await bench.run('')).toEqual({});
   });
 
   it.each(Object.entries(boundScripts))('never shows the context of another job through %s', async (_, script) => {

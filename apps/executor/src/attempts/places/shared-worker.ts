@@ -3,7 +3,7 @@ import type { WorkerSetup } from '@das/environments';
 import type { Cancel, Clock } from '@das/kernel';
 import { type LogListener, type LogStream, type PooledWorker, type RunResult, describeExit } from '@das/workers';
 import type { StopReason } from '../stopping/worker-stopper.js';
-import type { PlaceRequest, PlacedResult } from './place-request.js';
+import type { PlaceRequest } from './place-request.js';
 
 /** Interval at which the worker is checked (ms). An empty worker waits until then for further items, which is cheaper than its pool. */
 const checkMs = 250;

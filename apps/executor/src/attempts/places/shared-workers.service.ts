@@ -1,7 +1,9 @@
+import { addAbortListener } from 'node:events';
 import type { JobSpec } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import { CLOCK } from '@das/platform';
 import { drainEventLoop } from '@das/sandbox';
+import { waitUnlessStopped } from '@das/store-client';
 import { type EffectiveLimits, combineLimits } from '@das/workers';
 import { Inject, Injectable } from '@nestjs/common';
 import { Sandboxes } from '../../environments/sandboxes.js';
@@ -11,7 +13,7 @@ import { WorkerStopper } from '../stopping/worker-stopper.js';
 import { WorkerLogs } from '../worker-logs.js';
 import { toBinding } from '../worker-run.js';
 import { type Request, SharedWorker } from './shared-worker.js';
-import { type GroupHost, type LoadedWorker, type OpenedWorker, WorkerGroup } from './worker-group.js';
+import { type GroupHost, type LoadedWorker, type OpenedWorker, type Opening, WorkerGroup } from './worker-group.js';
 
 /** The workers of this node that run the items of several jobs at once, by worker key. */
 @Injectable()
@@ -19,8 +21,6 @@ export class SharedWorkers {
   /** Returns the slots in which no attempt has a worker to itself. The owner of the attempts sets it. */
   countSlots = (): number => this.workers.slots;
   readonly #groups = new Map<string, WorkerGroup>();
-  /** No single job may stop the import of a shared worker. */
-  readonly #neverStopped = new AbortController().signal;
   #nodeBounds: EffectiveLimits | undefined;
 
   constructor(
@@ -79,9 +79,9 @@ export class SharedWorkers {
   }
 
   /** What the import prints belongs to the job for which the worker is opened, as long as its item waits. */
-  async #open(request: Request, onTaken: () => void, isWaiting: () => boolean): Promise<OpenedWorker> {
+  async #open(request: Request, { signal, onTaken, isWaiting }: Opening): Promise<OpenedWorker> {
     const { spec, assignment, bounds } = request;
-    const [setup] = await Promise.all([this.sandboxes.open(spec), this.scripts.fetch(spec)]);
+    const [setup] = await Promise.all([this.sandboxes.open(spec), waitUnlessStopped(signal, this.scripts.fetch(spec))]);
     const acquiring = this.workers.pools.acquire(toBinding(request, setup, this.logs));
     onTaken();
     const pooled = await acquiring;
@@ -91,8 +91,9 @@ export class SharedWorkers {
     pooled.onPrint = (stream, text) => (isWaiting() ? request.openLog(setup.mask) : unowned)(stream, text);
     const stopper = new WorkerStopper(this.clock, spec.options.timeoutMs, bounds.wallMs, () => false);
     stopper.setWorker(pooled);
+    using _ = addAbortListener(signal, () => pooled.kill());
     try {
-      const task = { spec, assignment, signal: this.#neverStopped, run: { bounds, stopper, setup } };
+      const task = { spec, assignment, signal, run: { bounds, stopper, setup } };
       const failed = await this.scripts.tryLoad(pooled, task);
       await drainEventLoop();
       return failed ?? { pooled, setup, unowned };

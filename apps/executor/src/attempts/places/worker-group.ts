@@ -12,13 +12,21 @@ export interface LoadedWorker {
 
 export type OpenedWorker = LoadedWorker | FailedImport;
 
+export interface Opening {
+  /** Aborted if all items that have waited for the worker were stopped. */
+  readonly signal: AbortSignal;
+  /** Must be called when the pool has been asked. */
+  readonly onTaken: () => void;
+  /** Returns whether the item for which the worker is opened still waits. */
+  readonly isWaiting: () => boolean;
+}
+
 /** What a group needs from its node. */
 export interface GroupHost {
   /** Returns the slots that no worker with items uses. */
   countFreeSlots(): number;
   countIdle(key: string): number;
-  /** `onTaken` is called when the pool has been asked. `isWaiting` returns whether the item still waits for a worker. */
-  open(request: Request, onTaken: () => void, isWaiting: () => boolean): Promise<OpenedWorker>;
+  open(request: Request, opening: Opening): Promise<OpenedWorker>;
   adopt(opened: LoadedWorker, group: WorkerGroup): SharedWorker;
   onEmpty(group: WorkerGroup): void;
 }
@@ -32,6 +40,7 @@ export class WorkerGroup {
   /** Number of idle workers that are reserved, and still in the pool. */
   #claims = 0;
   #openings = 0;
+  #stopOpenings = new AbortController();
   #share = 1;
   /** A worker could not be opened, so no further one is opened while the present ones have room. */
   #hasFailed = false;
@@ -53,7 +62,13 @@ export class WorkerGroup {
 
   /** Returns whether the item has waited for a worker. */
   withdraw(request: Request): boolean {
-    return this.#waiting.delete(request) || this.#reserved.delete(request);
+    if (!this.#waiting.delete(request) && !this.#reserved.delete(request)) return false;
+    // An import that never ends would otherwise keep its slot, and the later items would wait for it.
+    if (this.#waiting.size + this.#reserved.size === 0 && this.#openings > 0) {
+      this.#stopOpenings.abort();
+      this.#stopOpenings = new AbortController();
+    }
+    return true;
   }
 
   /** Must be called when a place or a slot has become free. */
@@ -114,12 +129,13 @@ export class WorkerGroup {
     this.#claims += Number(isClaimed);
     this.#openings += 1;
     const isWaiting = (): boolean => this.#waiting.has(request) || this.#reserved.has(request);
+    const { signal } = this.#stopOpenings;
     try {
-      const opened = await this.host.open(request, endClaim, isWaiting);
+      const opened = await this.host.open(request, { signal, onTaken: endClaim, isWaiting });
       if ('pooled' in opened) this.#adopt(this.host.adopt(opened, this), request);
-      else this.#fail(request, (one) => one.resolve(opened));
+      else if (!signal.aborted) this.#fail(request, (one) => one.resolve(opened));
     } catch (error) {
-      this.#fail(request, (one) => one.reject(error));
+      if (!signal.aborted) this.#fail(request, (one) => one.reject(error));
     }
     endClaim();
     this.#openings -= 1;

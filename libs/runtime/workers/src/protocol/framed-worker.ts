@@ -41,7 +41,9 @@ export class FramedWorker implements RuntimeWorker {
   readonly #feeder: InputFeeder;
   readonly #controls: Controls = {
     confirmBlock: () => this.#send({ type: 'blockStored' }),
-    onAsked: () => void (this.#pendingReplies += 1),
+    onAsked: () => {
+      this.#pendingReplies += 1;
+    },
     onAnswered: (reply) => this.#sendReply(reply),
     pause: () => this.#pause(),
     resume: () => this.#resume(),
