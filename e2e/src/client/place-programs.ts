@@ -51,7 +51,12 @@ function print(report) {
   console.log(JSON.stringify(report));
 }`;
 
+/** The client reads the active span from the global property of OpenTelemetry. Here, the ID of each trace ends with the name of its job. */
 const barrier = `${head}
+const inject = (name, headers) => {
+  if (name) headers.traceparent = '00-' + Buffer.from(name).toString('hex').padStart(32, '0') + '-b7ad6b7169203331-01';
+};
+globalThis[Symbol.for('opentelemetry.js.api.1')] = { context: { active: () => tenants.getStore() }, propagation: { inject } };
 const all = await startMany(100);
 const seen = [];
 for (const { name, job, reply } of all) {

@@ -21,8 +21,9 @@ beforeAll(async () => {
 
 it('lets 100 jobs wait at the same time on two slots, each with its own log, trace and context', async () => {
   const seen: Array<Record<'name' | 'id' | 'job' | 'tenant' | 'traceparent', string>> = await run('barrier.js');
-  expect(new Set(seen.map(({ traceparent }) => traceparent.split('-')[1])).size).toBe(100);
-  for (const { name, id, job, tenant } of seen) {
+  expect(seen).toHaveLength(100);
+  for (const { name, id, job, tenant, traceparent } of seen) {
+    expect(traceparent).toContain(`0${Buffer.from(name).toString('hex')}-`);
     expect({ job, tenant }).toEqual({ job: id, tenant: name });
     const { lines } = await running.node(1).call(api.listLogLines, { job: id });
     expect(lines.map(({ text }) => text)).toEqual([`before ${name}`, `after ${name}`]);
