@@ -1,5 +1,5 @@
 export type { MessageBus, Reply } from './ports/message-bus.js';
-export type { TypedReply, CallContext, ServiceBus } from './ports/service-bus.js';
+export type { TypedReply, CallContext, PublishOptions, ServiceBus } from './ports/service-bus.js';
 export type { EventLog, EventQuery, LoggedEvent } from './ports/event-log.js';
 export type { BusLog } from './log.js';
 export { type NatsOptions, connectNats } from './nats/connect.js';
@@ -18,3 +18,4 @@ export { toProblem } from './rpc.js';
 export { HandlesRequest, HandlesAnnouncement, RequestPattern, getHandledOperation } from './nest/decorators.js';
 export { BusStrategy } from './nest/bus-strategy.js';
 export { isUnanswered } from './bus-faults.js';
+export { waitForSiblings } from './typed/batches.js';

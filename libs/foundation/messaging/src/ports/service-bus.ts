@@ -30,6 +30,20 @@ export interface CallOptions {
   readonly tryMs?: number;
   /** Fails after the first try. Use it to find out whether a service exists, without waiting for it to start. */
   readonly once?: boolean;
+  /**
+   * Lets the request share a message with the others of this moment that have the same operation and node. They get their replies
+   * together, so use it only for short handlers whose replies have no raw bytes.
+   */
+  readonly isBatched?: boolean;
+}
+
+export interface PublishOptions {
+  readonly node?: NodeId;
+  /**
+   * Lets the announcement share a message with the others of its kind in this moment. It can then overtake batched ones of other kinds. A
+   * worker that has subscribed to a single key does not get it.
+   */
+  readonly isBatched?: boolean;
 }
 
 /** Limits a subscription. The broker applies the filter, so other messages do not reach this node. */
@@ -66,7 +80,7 @@ export interface ServiceBus {
    * Publishes an announcement to all subscribers. A node announcement goes only to the services on `node` (default: this node). If there is
    * no subscriber or no connection, the announcement is lost without an error.
    */
-  publish<Body>(announcement: Announcement<Body>, body: Body, options?: { readonly node?: NodeId }): void;
+  publish<Body>(announcement: Announcement<Body>, body: Body, options?: PublishOptions): void;
   /**
    * Subscribes to an announcement. If it is a node announcement, the listener gets only the messages that were sent to this node.
    * Duplicates are dropped.

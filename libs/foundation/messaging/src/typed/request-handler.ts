@@ -5,7 +5,8 @@ import { decodeBody, encodeJson } from '../codec.js';
 import type { BusLog } from '../log.js';
 import type { BusHandler, BusMessage, Reply } from '../ports/message-bus.js';
 import type { CallContext, TypedReply } from '../ports/service-bus.js';
-import { toFault } from '../rpc.js';
+import { toFault, toProblem } from '../rpc.js';
+import { type EntryReply, type ReceivedEntry, decodeEntries } from './batches.js';
 import { callContext, type SenderCheck } from './senders.js';
 import { compileIfHot, validateReply } from './validate.js';
 import { SpanKind, runInSpan, toRemoteContext } from './tracing.js';
@@ -55,21 +56,41 @@ export function createRequestHandler<Request, Result>(
   // Stores the tracing context of this service now. When the handler runs later, the context of a caller in the same process may be active
   // instead.
   const ownContext = context.active();
+  const handleEntry = <T>(
+    message: BusMessage,
+    entry: ReceivedEntry,
+    reply: (result: Result | TypedReply<Result>) => T,
+  ) =>
+    runInSpan(
+      tracer,
+      operation.name,
+      { kind: SpanKind.SERVER },
+      toRemoteContext(entry.traceparent, ownContext),
+      async () => {
+        try {
+          const request = parseValid(compileIfHot(operation.request), entry.body, operation.name);
+          checkSender?.(request, parseSender(message.subject));
+          return reply(await handler(request, callContext(message, entry)));
+        } catch (error) {
+          throw reportFault(error, operation.name, message, log);
+        }
+      },
+    );
   const handleMessage = async (message: BusMessage): Promise<Reply> => {
-    try {
-      const { body, raw } = decodeBody(message);
-      const request = parseValid(compileIfHot(operation.request), body, operation.name);
-      checkSender?.(request, parseSender(message.subject));
-      return replyTo(message, operation, await handler(request, callContext(message, raw)));
-    } catch (error) {
-      throw reportFault(error, operation.name, message, log);
+    const { body, raw } = decodeBody(message);
+    // Some handlers of the public API read the text of their message, so only services may send batches.
+    if (!Array.isArray(body) || operation.access.from === 'client') {
+      const entry = { body, raw, traceparent: message.envelope.traceparent };
+      return handleEntry(message, entry, (result) => replyTo(message, operation, result));
     }
+    const replies = decodeEntries(body, raw).map((entry) =>
+      handleEntry<EntryReply>(message, entry, (result) => ({
+        body: isTypedReply(result) ? result.body : result,
+      })).catch((error: unknown) => ({ problem: toProblem(toFault(error)) })),
+    );
+    return { payload: encodeJson(await Promise.all(replies)) };
   };
-  return (message) =>
-    running.run(identifyRequest(message), () => {
-      const sender = toRemoteContext(message.envelope.traceparent, ownContext);
-      return runInSpan(tracer, operation.name, { kind: SpanKind.SERVER }, sender, () => handleMessage(message));
-    });
+  return (message) => running.run(identifyRequest(message), () => handleMessage(message));
 }
 
 /** The result contains the sender, so that the ID of a foreign request does not give access to its reply. */

@@ -2,6 +2,7 @@ import { Fault, parseSender, type MessageAccess } from '@das/contracts';
 import type { BusLog } from '../log.js';
 import type { BusMessage } from '../ports/message-bus.js';
 import type { CallContext } from '../ports/service-bus.js';
+import type { ReceivedEntry } from './batches.js';
 
 /** Checks the body of a received message against its sender. @throws Fault BUS_FORBIDDEN. */
 export type SenderCheck<Body> = (body: Body, sender: string) => void;
@@ -21,8 +22,8 @@ export function createSenderCheck<Body>(
 }
 
 /** Returns the information about a message for its handler, without the body. */
-export function callContext(message: BusMessage, raw: Uint8Array, gap = false): CallContext {
-  const { traceparent, id } = message.envelope;
+export function callContext(message: BusMessage, { raw, traceparent }: ReceivedEntry, gap = false): CallContext {
+  const { id } = message.envelope;
   const json = message.payload.subarray(0, message.bodyBytes);
   return { from: parseSender(message.subject), raw, json, traceparent, id: id ?? '', ...(gap ? { gap } : {}) };
 }

@@ -15,13 +15,22 @@ import { encodeJson } from '../codec.js';
 import { planRetry } from '../core/retry.js';
 import { type BusLog, silentLog } from '../log.js';
 import type { BusHandler, BusMessage, MessageBus } from '../ports/message-bus.js';
-import type { AnnouncementFilter, TypedReply, CallContext, CallOptions, ServiceBus } from '../ports/service-bus.js';
+import type {
+  AnnouncementFilter,
+  TypedReply,
+  CallContext,
+  CallOptions,
+  PublishOptions,
+  ServiceBus,
+} from '../ports/service-bus.js';
 import { toFault } from '../rpc.js';
-import { Numbering, createSubscriber } from './announcements.js';
+import { BatchListeners, Numbering, PendingAnnouncements, batchKey, createSubscriber } from './announcements.js';
 import { acceptNestPackets } from './nest-packets.js';
 import { type OperationHandler, createRequestHandler } from './request-handler.js';
+import { RequestBatches } from './request-batches.js';
 import { LocalFirstRouter } from './local-first-router.js';
 import { createSenderCheck } from './senders.js';
+import { listen } from './subscriptions.js';
 import { SpanKind, getTraceparent, runInSpan } from './tracing.js';
 import { InvalidMessageLog } from './invalid-messages.js';
 import { type Outcome, readReply } from './replies.js';
@@ -51,6 +60,9 @@ export class TypedServiceBus implements ServiceBus {
   readonly #invalid: InvalidMessageLog;
   readonly #tracer: Tracer | undefined;
   readonly #router = new LocalFirstRouter();
+  readonly #batches: RequestBatches;
+  readonly #pending = new PendingAnnouncements();
+  readonly #batchListeners = new BatchListeners((kind, listener) => listen(this, kind, listener, { key: batchKey }));
   #closed = false;
 
   constructor(
@@ -68,6 +80,7 @@ export class TypedServiceBus implements ServiceBus {
     this.#log = options.log ?? silentLog;
     this.#invalid = new InvalidMessageLog(this.#log, clock);
     this.#tracer = options.tracer;
+    this.#batches = new RequestBatches(clock, (...request) => this.#call(...request));
   }
 
   get connected(): boolean {
@@ -87,18 +100,32 @@ export class TypedServiceBus implements ServiceBus {
     body: Request,
     options: CallOptions = {},
   ): Promise<TypedReply<Reply>> {
-    return runInSpan(this.#tracer, operation.name, { kind: SpanKind.CLIENT }, context.active(), () =>
-      this.#call(operation, body, options),
-    );
+    return runInSpan(this.#tracer, operation.name, { kind: SpanKind.CLIENT }, context.active(), () => {
+      const { raw, timeoutMs = callTimeoutMs } = options;
+      const traceparent = getTraceparent();
+      if (options.isBatched !== true)
+        return this.#call(operation, { payload: encodeJson(body), raw }, options, traceparent);
+      const request = { operation, options: { ...options, timeoutMs }, json: JSON.stringify(body), raw, traceparent };
+      return this.#batches.request(request) as Promise<TypedReply<Reply>>;
+    });
   }
 
-  publish<Body>(announcement: Announcement<Body>, body: Body, options: { readonly node?: NodeId } = {}): void {
+  publish<Body>(announcement: Announcement<Body>, body: Body, options: PublishOptions = {}): void {
     const ofAllKeys = this.#address(announcement.subject, options.node);
-    const subject = insertKey(ofAllKeys, announcement.getKey?.(body));
-    const envelope = { ...this.#createEnvelope(announcement.name), ...this.#numbering.takeNext(ofAllKeys) };
-    this.bus
-      .publish({ subject, envelope, payload: encodeJson(body) })
-      .catch((error: unknown) => this.#logUnsent(announcement.name, toFault(error)));
+    const send = (key: string | undefined, payload: Uint8Array, traceparent?: string): void => {
+      const envelope = Object.assign(
+        this.#createEnvelope(announcement.name, traceparent),
+        this.#numbering.takeNext(ofAllKeys),
+      );
+      this.bus
+        .publish({ subject: insertKey(ofAllKeys, key), envelope, payload })
+        .catch((error: unknown) => this.#logUnsent(announcement.name, toFault(error)));
+    };
+    const [key, traceparent] = [announcement.getKey?.(body), getTraceparent()];
+    if (options.isBatched === true)
+      return this.#pending.add(ofAllKeys, { key, json: JSON.stringify(body), traceparent }, send);
+    this.#pending.flush();
+    send(key, encodeJson(body), traceparent);
   }
 
   async subscribe<Body>(
@@ -108,7 +135,10 @@ export class TypedServiceBus implements ServiceBus {
   ): Promise<Cancel> {
     const checkSender = this.role && createSenderCheck(announcement, this.#log);
     const subscriber = createSubscriber(announcement, listener, this.#log, this.#invalid, checkSender);
-    return this.#subscribe(announcement, insertKey(announcement.subject, key), { from }, subscriber);
+    const isForBatches = key !== undefined && key !== batchKey && this.role !== 'worker';
+    const leaveBatches = isForBatches ? this.#batchListeners.add(announcement, key, listener) : undefined;
+    const cancel = await this.#subscribe(announcement, insertKey(announcement.subject, key), { from }, subscriber);
+    return () => (leaveBatches?.(), cancel());
   }
 
   async handle<Request, Reply>(
@@ -128,20 +158,21 @@ export class TypedServiceBus implements ServiceBus {
 
   /** Waits for running handlers, then closes the bus. */
   async close(): Promise<void> {
+    this.#pending.flush();
     await this.bus.close();
     this.#closed = true;
   }
 
   async #call<Request, Reply>(
     operation: Operation<Request, Reply>,
-    body: Request,
+    data: Pick<BusMessage, 'payload' | 'raw'>,
     options: CallOptions,
+    traceparent?: string,
   ): Promise<TypedReply<Reply>> {
     const message: BusMessage = {
       subject: this.#address(operation.subject, options.node),
-      envelope: this.#createEnvelope(operation.name),
-      payload: encodeJson(body),
-      raw: options.raw,
+      envelope: this.#createEnvelope(operation.name, traceparent),
+      ...data,
     };
     const timeoutMs = options.timeoutMs ?? callTimeoutMs;
     const tries = new Tries<Reply>(this.clock, timeoutMs);
@@ -233,8 +264,7 @@ export class TypedServiceBus implements ServiceBus {
     };
   }
 
-  #createEnvelope(type: string): BusMessage['envelope'] {
-    const traceparent = getTraceparent();
+  #createEnvelope(type: string, traceparent: string | undefined): BusMessage['envelope'] {
     const head = { id: this.createId(), type, from: this.#from, sentAt: this.clock.now() };
     return traceparent === undefined ? head : { ...head, traceparent };
   }
