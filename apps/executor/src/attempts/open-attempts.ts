@@ -46,7 +46,9 @@ export class OpenAttempts {
     private readonly outbox: Outbox,
     private readonly machine: Machine,
   ) {
-    this.#reporter = new AttemptReporter(context.node, (finished) => context.bus.publish(attemptFinished, finished));
+    this.#reporter = new AttemptReporter(context.node, (finished) =>
+      context.bus.publish(attemptFinished, finished, { isBatched: 'ended' in finished && finished.ended === true }),
+    );
     services.shared.countSlots = () => countSlotsForPlaces(this.#state);
   }
 

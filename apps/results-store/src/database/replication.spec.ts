@@ -94,7 +94,8 @@ describe('while the synchronous standby is unavailable', () => {
   });
 
   it('the store reports that no standby is connected, although waiting commits occupy all its connections', async () => {
-    const waiting = Promise.allSettled(Array.from({ length: 8 }, () => s.create()));
+    const acquire = (_: unknown, at: number) => store.acquireLock({ ...lock, name: `busy-${at}` });
+    const waiting = Promise.allSettled(Array.from({ length: 8 }, acquire));
     // Some of the commits wait for a lock of another one.
     const text = `select from pg_stat_activity where wait_event = 'SyncRep' or wait_event_type = 'Lock'`;
     await until(async () => (await queryOnce(postgres.primary.adminUrl, text)).length >= 4);

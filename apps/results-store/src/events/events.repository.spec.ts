@@ -44,7 +44,7 @@ describe('the table of events', () => {
     const { db } = opened;
     const blocked = sql`select from pg_stat_activity where datname = current_database() and wait_event = 'advisory'`;
     const { visible, appending } = await db.runTransaction(async (query) => {
-      await query(createEventInsert(job, [{ event: 'note', job, at: 1, message: '' }], ['first']));
+      await query(createEventInsert([{ event: 'note', job, at: 1, message: '' }], ['first']));
       const appending = append(job, 'second');
       while ((await db.query(blocked)).length === 0 && (await readKeys()).length === 0);
       return { visible: await readKeys(), appending };

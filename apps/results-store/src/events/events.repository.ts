@@ -37,16 +37,12 @@ export class EventsRepository {
 
   constructor(private readonly db: Database) {}
 
-  /** Uses one transaction for each job. A transaction with the locks of several jobs could deadlock with a group commit. */
   async appendEvents({ events }: RequestOf<typeof appendEvents>): Promise<ReplyOf<typeof appendEvents>> {
-    for (const [job, own] of Map.groupBy(events, ({ event }) => event.job)) {
-      const insert = createEventInsert(
-        job,
-        own.map(({ event }) => event),
-        own.map(({ key }) => key),
-      );
-      await this.db.query(sql`${insert} returning set_config('synchronous_commit', 'off', true)`);
-    }
+    const insert = createEventInsert(
+      events.map(({ event }) => event),
+      events.map(({ key }) => key),
+    );
+    await this.db.query(sql`${insert} returning set_config('synchronous_commit', 'off', true)`);
     return {};
   }
 

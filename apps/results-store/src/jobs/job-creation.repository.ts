@@ -10,35 +10,58 @@ import {
   startOnlyPart,
   toOpenPart,
 } from '@das/store-core';
-import { Injectable } from '@nestjs/common';
+import { Injectable, type OnApplicationShutdown } from '@nestjs/common';
+import { compress } from '../database/compression.js';
 import { Database, type Query } from '../database/database.service.js';
+import { GroupCommit } from '../database/group-commit.js';
 import { nowMs, sql } from '../database/sql.js';
-import { findStored } from '../objects/object-rows.js';
 import { type IdempotencyKeyRow, compareStoredKey, lockKey } from './idempotency-keys.js';
-import { createJobInsert } from './job-insert.js';
+import { type InsertedJob, type InsertionRow, type NewJob, createJobsInsert } from './job-insert.js';
 import { findRecord } from './job-rows.js';
 import { insertResubmission } from './resubmissions.js';
 
-/** Creates jobs. A repeated submission finds its job by the ID or by the idempotency key. */
+type Reply = ReplyOf<typeof createJob>;
+/** `taken`: the job exists, or another job has its key. */
+type Insertion = InsertedJob | 'taken' | 'lacksBundle';
+
+/** Creates jobs with group commit. A repeated submission finds its job by the ID or by the idempotency key. */
 @Injectable()
-export class JobCreationRepository {
+export class JobCreationRepository implements OnApplicationShutdown {
+  readonly #insertions = new GroupCommit((jobs: readonly NewJob[]) => insertJobs(this.db.query, jobs));
+
   constructor(private readonly db: Database) {}
 
-  async createJob(request: RequestOf<typeof createJob>, raw: Uint8Array): Promise<ReplyOf<typeof createJob>> {
+  onApplicationShutdown(): Promise<void> {
+    return this.#insertions.waitUntilIdle();
+  }
+
+  async createJob(request: RequestOf<typeof createJob>, raw: Uint8Array): Promise<Reply> {
     const { spec, codeText, block, key } = request;
     checkSpec(spec);
     if (spec.bundle === undefined) checkDigest('spec.code', spec.code, codeText);
     if (block) checkBlock(block, raw);
-    const first = getFirstState(request);
-    if (spec.bundle !== undefined && (await findStored(this.db.query, [spec.code])).length === 0) {
-      const job = await this.db.runTransaction((query) => findRecord(query, spec.job));
-      if (job === undefined) throw createBundleNotFoundFault(spec.code);
-      return { job, existed: true };
-    }
-    const insert = await prepareInsert(request, first, raw);
-    const made = await (spec.retry === undefined ? insert(this.db.query) : this.db.runTransaction(insert));
-    if (made && spec.retry !== undefined) return { job: await requireRecord(this.db.query, spec.job), existed: false };
-    if (made) return toCreatedReply(request, first, made);
+    const task = {
+      request,
+      first: getFirstState(request),
+      block: block && { ...(await compress(raw)), bytes: raw.length },
+    };
+    const bytes = raw.length + codeText.length;
+    const inserted = await (spec.retry === undefined
+      ? this.#insertions.submit({ task, key: key ? `${key.owner} ${key.key}` : spec.job, alone: false, bytes })
+      : this.db.runTransaction((query) => insertAlone(query, task)));
+    if (inserted === 'taken') return this.#resolveConflict(task);
+    if (inserted !== 'lacksBundle')
+      return spec.retry === undefined
+        ? toCreatedReply(task, inserted)
+        : { job: await requireRecord(this.db.query, spec.job), existed: false };
+    const job = await this.db.runTransaction((query) => findRecord(query, spec.job));
+    if (job === undefined) throw createBundleNotFoundFault(spec.code);
+    return { job, existed: true };
+  }
+
+  /** Returns the job that has the ID or the key. Creates the new job if the key has become free. */
+  async #resolveConflict(task: NewJob): Promise<Reply> {
+    const { spec, key } = task.request;
     // Unlike a single statement, a transaction waits until the standby has the job.
     if (!key) return { job: await this.db.runTransaction((query) => requireRecord(query, spec.job)), existed: true };
     const reply = await this.db.runTransaction<Reply>(async (query) => {
@@ -46,8 +69,11 @@ export class JobCreationRepository {
       const verdict = compareStoredKey(held, { job: spec.job, digest: key.digest });
       if (held && verdict !== 'free') return toKeyReply(query, held, verdict);
       if (held) await query(sql`delete from submission_keys where owner = ${key.owner} and key = ${key.key}`);
-      const late = await insert(query);
-      return late ? toCreatedReply(request, first, late) : { job: await requireRecord(query, spec.job), existed: true };
+      const late = await insertAlone(query, task);
+      if (late === 'lacksBundle') throw createBundleNotFoundFault(spec.code);
+      return late === 'taken'
+        ? { job: await requireRecord(query, spec.job), existed: true }
+        : toCreatedReply(task, late);
     });
     // Do not update the job within the transaction above, because that could cause a deadlock. The transaction locks the idempotency key
     // first, but the deletion of an upload locks the job first.
@@ -61,23 +87,28 @@ async function touchUpload(query: Query, job: JobId): Promise<void> {
   await query(sql`update jobs set touched_at = ${nowMs} where id = ${job} and state = 'submitted'`);
 }
 
-type Reply = ReplyOf<typeof createJob>;
-type Made = { readonly no: number; readonly created_at: number; readonly term: number };
-type First = ReturnType<typeof getFirstState>;
-
-/** Returns a function that creates the job. The function returns the number and time of the new job, or undefined if no job was created. */
-async function prepareInsert(
-  request: RequestOf<typeof createJob>,
-  first: First,
-  raw: Uint8Array,
-): Promise<(query: Query) => Promise<Made | undefined>> {
-  const statement = await createJobInsert(request, first, raw);
-  const insert = async (query: Query): Promise<Made | undefined> => (await query<Made>(statement))[0];
-  const { retry } = request.spec;
-  return retry === undefined ? insert : (query) => insertResubmission(query, retry, insert);
+async function insertJobs(query: Query, jobs: readonly NewJob[]): Promise<Insertion[]> {
+  const rows = new Map((await query<InsertionRow>(createJobsInsert(jobs))).map((row) => [row.id, row]));
+  return jobs.map(({ request }) => {
+    const row = rows.get(request.spec.job)!;
+    if (row.no !== null) return row;
+    return row.has_code ? 'taken' : 'lacksBundle';
+  });
 }
 
-function toCreatedReply(request: RequestOf<typeof createJob>, first: First, { created_at, term }: Made): Reply {
+/** Stores one job in a transaction. A resubmission also takes over the data of its earlier job. */
+async function insertAlone(query: Query, job: NewJob): Promise<Insertion> {
+  const { retry } = job.request.spec;
+  if (retry === undefined) return (await insertJobs(query, [job]))[0]!;
+  let insertion: Insertion = 'taken';
+  await insertResubmission(query, retry, async () => {
+    insertion = (await insertJobs(query, [job]))[0]!;
+    return typeof insertion === 'string' ? undefined : insertion;
+  });
+  return insertion;
+}
+
+function toCreatedReply({ request, first }: NewJob, { created_at, term }: InsertedJob): Reply {
   const { spec, startOn } = request;
   const job = { spec, ...first, generation: 1, cut: 0, createdAt: created_at };
   const only = findOnlyPart(request, first);

@@ -1,118 +1,146 @@
-import {
-  type BlockHead,
-  type JobSpec,
-  type PartKind,
-  type RequestOf,
-  type createJob,
-  getOwner,
-  limits,
-} from '@das/contracts';
+import { type RequestOf, type createJob, getOwner, limits } from '@das/contracts';
+import type { JobId } from '@das/kernel';
 import { findOnlyPart, type getFirstState, getOpenFacts } from '@das/store-core';
 import { encodePartKind } from '../database/codes.js';
-import { compress } from '../database/compression.js';
-import { type Sql, empty, inline, sql } from '../database/sql.js';
+import type { StoredBytes } from '../database/compression.js';
+import { type Sql, empty, inline, sql, toTable } from '../database/sql.js';
 import { currentTermSql } from '../terms/term-rows.js';
 import { toColumnText, toFolderDigest } from './job-rows.js';
 
-type Request = RequestOf<typeof createJob>;
-type First = ReturnType<typeof getFirstState>;
+/** A checked request. `block` has the items, if the request contains them. */
+export interface NewJob {
+  readonly request: RequestOf<typeof createJob>;
+  readonly first: ReturnType<typeof getFirstState>;
+  readonly block: (StoredBytes & { readonly bytes: number }) | undefined;
+}
+
+export interface InsertedJob {
+  readonly no: number;
+  readonly created_at: number;
+  readonly term: number;
+}
+
+/** A row that {@link createJobsInsert} returns. */
+export type InsertionRow = { readonly id: JobId; readonly has_code: boolean } & (InsertedJob | { readonly no: null });
+
 const chunkBytes = inline(limits.pageBytesMax);
 const firstGeneration = inline(1);
 const firstAttempt = inline(1);
 const firstBlock = inline(0);
 const firstItem = inline(0);
 /** The column `command` of a command that runs once, until it has started. */
-const commandNotStarted = '{}';
+const commandNotStarted = {};
+
+const jobColumns = sql`id, name, code, spec, state, sealed, items, cut,
+  retries, retry_delay_ms, reduces, gathers, command, is_sample, open_input, is_kept, owner, folder_digest`;
+const givenRecord = `id text, name text, code text, spec text, state text, sealed boolean, items bigint, cut bigint,
+  retries int, retry_delay_ms int, reduces boolean, gathers boolean, command json, is_sample boolean, open_input json, is_kept boolean,
+  owner text, folder_digest text, has_bundle boolean, key_owner text, key text, key_digest text, objects text[], part_kind smallint, part_node text,
+  block_bytes int, block_digest text, compressed boolean, data_offset int, data_length int`;
 
 /**
- * Returns one statement that stores the idempotency key, job, code, first block and event. This is the fastest way to start a job. The
- * statement returns no row if the job exists, or if another job has the key. Concurrent statements with the same key wait for each other.
- * The event needs no lock, because no other writer knows the job yet.
+ * Returns one statement that stores jobs, each with its idempotency key, code, first block and event. A job gets no number
+ * if it exists, if another job has its key, or if its bundle is missing. Concurrent statements with the same key wait for each other, and take their keys in a
+ * fixed order. The events need no lock, because no other writer knows the jobs yet.
  */
-export async function createJobInsert(request: Request, first: First, raw: Uint8Array): Promise<Sql> {
-  const { spec, codeText, block, key, objects = [], startOn } = request;
-  const only = findOnlyPart(request, first);
-  const keySql =
-    key &&
-    sql`key as (
-    insert into submission_keys (owner, key, job, digest) values (${key.owner}, ${key.key}, ${spec.job}, ${key.digest})
-    on conflict do nothing returning job),`;
-  const onlyPartSql = only && insertOnlyPart(only, startOn);
-  return sql`with ${keySql ?? empty}
-    job as (${insertJob(spec, first, only ? first.items : 0)} ${key ? sql`from key` : empty}
-      on conflict (id) do nothing returning no, id, state, code, items, created_at),
-    ${spec.bundle ? empty : insertCode(codeText)} ${block ? await insertBlock(block, raw) : empty} ${onlyPartSql ?? empty}
-    objects as (insert into job_objects (job_no, sha256) select distinct no, unnest(${objects}::text[]) from job),
+export function createJobsInsert(jobs: readonly NewJob[]): Sql {
+  let offset = 0;
+  const rows = jobs.map((job) => {
+    const row = toGivenJson(job, offset);
+    offset += row.data_length ?? 0;
+    return row;
+  });
+  const allData = Buffer.concat(jobs.flatMap(({ block }) => block?.data ?? []));
+  return sql`with asked as (
+      select *, not has_bundle or exists (select from objects where sha256 = code and sealed) as has_code
+      from ${toTable(rows, givenRecord)}),
+    given as (select * from asked where has_code),
+    key as (
+      insert into submission_keys (owner, key, job, digest)
+      select key_owner, key, id, key_digest from given where key is not null order by key_owner, key
+      on conflict do nothing returning job),
+    inserted as (
+      insert into jobs (${jobColumns}) select ${jobColumns} from given where key is null or id in (select job from key)
+      on conflict (id) do nothing returning no, id, created_at),
+    job as (select no, created_at, given.* from inserted join given using (id)),
+    ${insertCode(jobs)}
+    block as (
+      insert into blocks (job_no, generation, no, from_item, to_item, bytes, compressed, digest, data)
+      select no, ${firstGeneration}, ${firstBlock}, ${firstItem}, items, block_bytes, compressed, block_digest,
+        substring(${allData}::bytea from data_offset + 1 for data_length)
+      from job where block_digest is not null),
+    part as (${insertOnlyParts}),
+    referred as (insert into job_objects (job_no, sha256) select distinct no, unnest(objects) from job),
     event as (insert into events (job, kind, event)
       select id, 'state', json_build_object('event', 'state', 'job', id, 'at', created_at, 'state', state, 'generation', ${firstGeneration})
       from job)
-    select no, created_at, ${currentTermSql} as term from job`;
+    select id, has_code, no, created_at, ${currentTermSql} as term from asked left join inserted using (id)`;
 }
 
-function insertJob(spec: JobSpec, { state, sealed, items }: First, cut: number): Sql {
+function toGivenJson({ request, first, block }: NewJob, offset: number) {
+  const { spec, key, objects, startOn } = request;
   const { job, name, code, functions, options, command } = spec;
-  const open = getOpenFacts(spec);
-  return sql`
-    insert into jobs (id, name, code, spec, state, sealed, items, cut,
-      retries, retry_delay_ms, reduces, gathers, command, is_sample, open_input, is_kept, owner, folder_digest)
-    select
-      ${job} as id,
-      ${toColumnText(name)} as name,
-      ${code} as code,
-      ${JSON.stringify(spec)} as spec,
-      ${state} as state,
-      ${sealed} as sealed,
-      ${items} as items,
-      ${cut} as cut,
-      ${options.retries} as retries,
-      ${options.retryDelayMs ?? null} as retry_delay_ms,
-      ${functions.reduce} as reduces,
-      ${functions.gather} as gathers,
-      ${command?.once === true ? commandNotStarted : null} as command,
-      ${options.sample !== undefined} as is_sample,
-      ${open ? JSON.stringify(open) : null} as open_input,
-      ${options.keep !== false} as is_kept,
-      ${getOwner(spec)} as owner,
-      ${toFolderDigest(options.origin?.folder)} as folder_digest`;
+  const only = findOnlyPart(request, first);
+  return {
+    id: job,
+    name: toColumnText(name),
+    code,
+    // Postgres rejects JSON with the escape of NUL or of a lone surrogate. As a string, the spec keeps its escapes.
+    spec: JSON.stringify(spec),
+    state: first.state,
+    sealed: first.sealed,
+    items: first.items,
+    cut: only ? first.items : 0,
+    retries: options.retries,
+    retry_delay_ms: options.retryDelayMs,
+    reduces: functions.reduce,
+    gathers: functions.gather,
+    command: command?.once === true ? commandNotStarted : undefined,
+    is_sample: options.sample !== undefined,
+    open_input: getOpenFacts(spec),
+    is_kept: options.keep !== false,
+    owner: getOwner(spec),
+    folder_digest: toFolderDigest(options.origin?.folder),
+    has_bundle: spec.bundle !== undefined,
+    key_owner: key?.owner,
+    key: key?.key,
+    key_digest: key?.digest,
+    objects,
+    part_kind: only && encodePartKind(only),
+    part_node: startOn,
+    block_bytes: block?.bytes,
+    block_digest: request.block?.digest,
+    compressed: block?.compressed,
+    data_offset: offset,
+    data_length: block?.data.length,
+  };
 }
 
-/** Stores the only part of a job, with a live attempt on `node`. The attempt has the form that `formatAttempts` writes. */
-function insertOnlyPart(kind: PartKind, node: Request['startOn']): Sql {
-  const liveAttempt = sql`json_build_array(${firstAttempt}, ${node}::text, ${currentTermSql}, created_at)`;
-  return sql`part as (
-    insert into open_parts (job_no, generation, kind, from_item, to_item, tries, attempts, avoid)
-    select
-      no as job_no,
-      ${firstGeneration} as generation,
-      ${encodePartKind(kind)} as kind,
-      ${firstItem} as from_item,
-      ${firstItem} + 1 as to_item,
-      0 as tries,
-      json_build_array(${liveAttempt})::text as attempts,
-      '' as avoid
-    from job),`;
-}
+/** Stores the only part of a job, with a live attempt. The attempt has the form that `formatAttempts` writes. */
+const insertOnlyParts = sql`
+  insert into open_parts (job_no, generation, kind, from_item, to_item, tries, attempts, avoid)
+  select no, ${firstGeneration}, part_kind, ${firstItem}, ${firstItem} + 1, 0,
+    json_build_array(json_build_array(${firstAttempt}, part_node, ${currentTermSql}, created_at))::text, ''
+  from job where part_kind is not null`;
 
-const insertCode = (text: string): Sql => sql`code as (
-  insert into blobs (digest, chunk, data)
-  select job.code, n, substring(script from n * ${chunkBytes} + 1 for ${chunkBytes})
-  from job, (select ${Buffer.from(text)}::bytea as script) as given,
-    generate_series(0, greatest(0, (octet_length(script) - 1) / ${chunkBytes})) as n
-  on conflict (digest, chunk) do update set touched_at = excluded.touched_at),`;
-
-async function insertBlock({ digest }: BlockHead, raw: Uint8Array): Promise<Sql> {
-  const { compressed, data } = await compress(raw);
-  return sql`block as (
-    insert into blocks (job_no, generation, no, from_item, to_item, bytes, compressed, digest, data)
-    select
-      no as job_no,
-      ${firstGeneration} as generation,
-      ${firstBlock} as no,
-      ${firstItem} as from_item,
-      items as to_item,
-      ${raw.length} as bytes,
-      ${compressed} as compressed,
-      ${digest} as digest,
-      ${Buffer.from(data)} as data
-    from job),`;
+/** Sends each script once, and writes the scripts in a fixed order. */
+function insertCode(jobs: readonly NewJob[]): Sql {
+  const texts = new Map(
+    jobs.flatMap(({ request: { spec, codeText } }) => (spec.bundle ? [] : [[spec.code, codeText]])),
+  );
+  if (texts.size === 0) return empty;
+  const scripts = [...texts.values()].map((text) => Buffer.from(text));
+  let offset = 0;
+  const heads = [...texts.keys()].map((digest, at) => {
+    const head = { digest, data_offset: offset, bytes: scripts[at]!.length };
+    offset += head.bytes;
+    return head;
+  });
+  return sql`code as (
+    insert into blobs (digest, chunk, data)
+    select digest, n,
+      substring(${Buffer.concat(scripts)}::bytea from data_offset + n * ${chunkBytes} + 1 for least(${chunkBytes}, bytes - n * ${chunkBytes}))
+    from ${toTable(heads, 'digest text, data_offset int, bytes int')}, generate_series(0, greatest(0, (bytes - 1) / ${chunkBytes})) as n
+    where digest in (select code from job) order by digest, n
+    on conflict (digest, chunk) do update set touched_at = excluded.touched_at),`;
 }

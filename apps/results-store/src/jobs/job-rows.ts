@@ -21,8 +21,8 @@ import { type Sql, inline, nowMs, raw, sql } from '../database/sql.js';
 import type { JobEntity } from './job.entity.js';
 import { toUnreadableRecord } from './unreadable-job.js';
 
-/** Replaces NUL, the only character that a text column cannot contain. */
-export const toColumnText = (text: string): string => text.replaceAll('\0', '\ufffd');
+/** Replaces NUL and lone surrogates, which a text column cannot contain. */
+export const toColumnText = (text: string): string => text.toWellFormed().replaceAll('\0', '\ufffd');
 
 /** Returns the column `folder_digest`. A path can be too long for an index. */
 export const toFolderDigest = (folder: string | undefined): string | null =>

@@ -53,7 +53,7 @@ import {
   toJobSums,
 } from './job-rows.js';
 import { JobEntity } from './job.entity.js';
-import { countParts, moveJob, seal } from './move-job.js';
+import { countParts, moveJobs, seal } from './move-job.js';
 import { newestPosition, whereOlder, whereState } from './newest-jobs.js';
 import { hideIfTooNew } from './unreadable-job.js';
 
@@ -112,7 +112,7 @@ export class JobsRepository {
       const [before, { open }] = await Promise.all([findRecord(query, id), countParts(query, job)]);
       const { outcome, spec } = decideCancel(before, open > 0, request);
       if (spec !== undefined) writeAtCommit(sql`update jobs set spec = ${JSON.stringify(spec)} where no = ${job.no}`);
-      if (outcome === 'cancelled') moveJob(writeAtCommit, job, 'cancelled', createCancelFailure(request.reason));
+      if (outcome === 'cancelled') moveJobs(writeAtCommit, [job], 'cancelled', createCancelFailure(request.reason));
       const record = await findRecord(query, id);
       return { outcome, ...(record && { job: record }) };
     });
@@ -136,7 +136,7 @@ export class JobsRepository {
           sql`update jobs set next_start_at = least(next_start_at, ${now + nextStartInMs}::double precision),
           rate_revision = rate_revision + 1 where no = ${no}`,
         );
-      writeAtCommit(createEventInsert(id, [{ event: 'note', job: id, at: now, message: note }]));
+      writeAtCommit(createEventInsert([{ event: 'note', job: id, at: now, message: note }]));
       return { outcome: 'changed', job: requireRow(id, await findRecord(query, id)) };
     });
   }
@@ -159,7 +159,7 @@ export class JobsRepository {
       const outcome = decideExpiry(job, job.now);
       if (outcome === 'sealed') await seal(query, job);
       if (outcome === 'cancelled' && job.openInput)
-        moveJob(writeAtCommit, job, 'cancelled', createLeaseFailure(job.openInput));
+        moveJobs(writeAtCommit, [job], 'cancelled', createLeaseFailure(job.openInput));
       return { outcome };
     });
   }

@@ -3,7 +3,7 @@ import type { PartTally } from '@das/store-core';
 import { endedJobsInsertSql } from '@das/store-core/database';
 import { encodeEndedState, encodePartKind } from '../database/codes.js';
 import type { Query, WriteAtCommit } from '../database/database.service.js';
-import { inline, nowMs, raw, sql } from '../database/sql.js';
+import { type Sql, inline, nowMs, raw, sql, toTable } from '../database/sql.js';
 import { createEventInsert } from '../events/event-rows.js';
 import { countEndedJobs } from '../metrics/increment-rows.js';
 import { type FactsRow, createStateEvent, failedItems } from './job-rows.js';
@@ -13,18 +13,22 @@ const failedCode = inline(encodeEndedState('failed'));
 const cancelledCode = inline(encodeEndedState('cancelled'));
 
 /**
- * Counts the parts that determine the next state of the job. Reads only the open parts and the failed ones. So
- * the cost does not grow with the size of the job.
+ * Counts the parts that determine the next state of each job. Reads only the open parts and the failed ones. So
+ * the cost does not grow with the size of a job.
  */
-export async function countParts(query: Query, { no, generation }: FactsRow): Promise<PartTally> {
-  const ofJob = sql`job_no = ${no} and generation = ${generation}`;
-  const [tally] = await query<PartTally>(
+export function countPartsOfJobs(query: Query, jobs: readonly FactsRow[]): Promise<PartTally[]> {
+  const keys = jobs.map(({ no, generation }, at) => ({ no, generation, at }));
+  const ofJob = sql`job_no = x.no and generation = x.generation`;
+  return query<PartTally>(
     sql`select exists (select from open_parts where ${ofJob})::int as open,
        exists (select from parts where ${ofJob} and fatal) as fatal,
-       (select ${failedItems} from parts where ${ofJob} and state = ${failedCode}) as failed`,
+       (select ${failedItems} from parts where ${ofJob} and state = ${failedCode}) as failed
+     from ${toTable(keys, 'no int, generation smallint, at int')} order by at`,
   );
-  return tally ?? { open: 0, failed: 0, fatal: false };
 }
+
+export const countParts = async (query: Query, job: FactsRow): Promise<PartTally> =>
+  (await countPartsOfJobs(query, [job]))[0]!;
 
 /** Returns whether an item of the job has succeeded. */
 export async function hasDoneItem(query: Query, { no, generation }: FactsRow): Promise<boolean> {
@@ -35,33 +39,38 @@ export async function hasDoneItem(query: Query, { no, generation }: FactsRow): P
 }
 
 /**
- * Changes the state of a job. The caller must have locked the job's row. If the job ends, its open parts are cancelled, and it is added to
- * its owner's stream of ended jobs and to the metrics.
+ * Changes the state of jobs. The caller must have locked their rows. If the jobs end, their open parts are cancelled, and they are added to
+ * their owners' streams of ended jobs and to the metrics.
  */
-export function moveJob(writeAtCommit: WriteAtCommit, job: FactsRow, to: JobState, failure?: Failure): void {
-  if (isJobEnded(to)) endOpenParts(writeAtCommit, job);
+export function moveJobs(
+  writeAtCommit: WriteAtCommit,
+  jobs: readonly FactsRow[],
+  to: JobState,
+  failure?: Failure,
+): void {
+  const nos = jobs.map(({ no }) => no);
+  if (isJobEnded(to)) writeAtCommit(createPartsCancellation(nos));
   writeAtCommit(
     sql`with ended as (update jobs set state = ${to}, failure = ${failure ? JSON.stringify(failure) : null},
-       finished_at = ${isJobEnded(to) ? nowMs : null} where no = ${job.no}
+       finished_at = ${isJobEnded(to) ? nowMs : null} where no = any(${nos})
        returning no, id, name, owner, state, generation, items, cut, created_at, finished_at, is_kept, is_sample, open_input),
-     counted as (${countEndedJobs({ isOpen: Boolean(job.openInput) })})
+     counted as (${countEndedJobs({ isOpen: jobs.some(({ openInput }) => openInput) })})
      ${raw(endedJobsInsertSql)}`,
   );
-  writeAtCommit(createEventInsert(job.id, [createStateEvent(job.id, job.now, to, job.generation, failure)]));
-}
-
-function endOpenParts(writeAtCommit: WriteAtCommit, job: FactsRow): void {
   writeAtCommit(
-    sql`with gone as (delete from open_parts where job_no = ${job.no}
-       returning job_no, generation, kind, from_item, to_item, tries, attempts),
-     dropped as (delete from staged_outputs where job_no = ${job.no})
-     insert into parts (job_no, generation, kind, from_item, to_item, tries, attempts, state, busy_ms, fatal, failure)
-     select job_no, generation, kind, from_item, to_item, tries, attempts, ${cancelledCode}, 0, false, '' from gone`,
+    createEventInsert(jobs.map(({ id, now, generation }) => createStateEvent(id, now, to, generation, failure))),
   );
 }
+
+const createPartsCancellation = (nos: readonly number[]): Sql =>
+  sql`with gone as (delete from open_parts where job_no = any(${nos})
+     returning job_no, generation, kind, from_item, to_item, tries, attempts),
+   dropped as (delete from staged_outputs where job_no = any(${nos}))
+   insert into parts (job_no, generation, kind, from_item, to_item, tries, attempts, state, busy_ms, fatal, failure)
+   select job_no, generation, kind, from_item, to_item, tries, attempts, ${cancelledCode}, 0, false, '' from gone`;
 
 /** Makes the items final and starts the job. The caller must hold the lock on the job's row. */
 export async function seal(query: Query, job: FactsRow): Promise<void> {
   await query(sql`update jobs set sealed = true, state = 'running' where no = ${job.no}`);
-  await query(createEventInsert(job.id, [createStateEvent(job.id, job.now, 'running', job.generation)]));
+  await query(createEventInsert([createStateEvent(job.id, job.now, 'running', job.generation)]));
 }

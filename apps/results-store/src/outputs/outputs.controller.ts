@@ -1,7 +1,15 @@
-import { type ReplyOf, type RequestOf, appendCommandOutput, readCommandOutput, readOutput } from '@das/contracts';
+import {
+  type ReplyOf,
+  type RequestOf,
+  appendCommandOutput,
+  readCommandOutput,
+  readOutcomes,
+  readOutput,
+} from '@das/contracts';
 import { type CallContext, HandlesRequest, type TypedReply } from '@das/messaging';
 import { Controller } from '@nestjs/common';
 import { CommandOutputRepository } from './command-output.repository.js';
+import { OutcomesRepository } from './outcomes.repository.js';
 import { OutputsRepository } from './outputs.repository.js';
 
 /** Handles the requests that store and read the output of a job. */
@@ -9,12 +17,18 @@ import { OutputsRepository } from './outputs.repository.js';
 export class OutputsController {
   constructor(
     private readonly outputs: OutputsRepository,
+    private readonly outcomes: OutcomesRepository,
     private readonly commandOutput: CommandOutputRepository,
   ) {}
 
   @HandlesRequest(readOutput)
   readOutput(request: RequestOf<typeof readOutput>): Promise<TypedReply<ReplyOf<typeof readOutput>>> {
     return this.outputs.readOutput(request);
+  }
+
+  @HandlesRequest(readOutcomes)
+  readOutcomes(request: RequestOf<typeof readOutcomes>): Promise<ReplyOf<typeof readOutcomes>> {
+    return this.outcomes.readOutcomes(request);
   }
 
   @HandlesRequest(appendCommandOutput)

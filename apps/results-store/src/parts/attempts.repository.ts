@@ -4,7 +4,7 @@ import { findLiveNode } from '@das/store-core';
 import { Injectable } from '@nestjs/common';
 import { Database } from '../database/database.service.js';
 import { findFacts } from '../jobs/job-rows.js';
-import { GroupCommit } from './group-commit.js';
+import { GroupCommit } from '../database/group-commit.js';
 import { findOpenParts, toPartKey } from './part-rows.js';
 
 /** Finds out whether attempts are still live, and on which nodes. */

@@ -6,7 +6,7 @@ import type { CommitReply, CommitTask, AcceptedCommit } from './commit-task.js';
 import { type FactsRow, recordSandbox, toWeakSandboxes } from '../jobs/job-rows.js';
 import { type JobNodeWork, createWorkUpsert } from '../jobs/job-node-rows.js';
 import { createCommitNumbering } from '../outputs/output-rows.js';
-import { moveJob, countParts } from '../jobs/move-job.js';
+import { countPartsOfJobs, moveJobs } from '../jobs/move-job.js';
 
 /** Ends each job that these commits complete, in the same transaction. Such a job needs no further request of the leader. */
 export async function endJobs(
@@ -14,22 +14,31 @@ export async function endJobs(
   writeAtCommit: WriteAtCommit,
   accepted: readonly AcceptedCommit[],
 ): Promise<ReadonlyMap<CommitTask | undefined, Pick<CommitReply, 'ended' | 'whole'>>> {
-  const over = new Map<CommitTask, Pick<CommitReply, 'ended' | 'whole'>>();
   // Check each job once, even if the batch contains several of its commits. The check sees the changes of all these commits.
   const ending = accepted.filter(({ task }) => task.request.mayEndJob);
   const last = removeDuplicates(ending, ({ job }) => job.no);
-  const end = async ({ task, job, found }: AcceptedCommit): Promise<void> => {
-    const tally = await countParts(query, job);
-    if (!completesJob(found.part.kind, job, tally)) return;
-    moveJob(writeAtCommit, job, 'succeeded');
-    over.set(task, {
-      ended: true,
-      ...(!found.staged && isWholeResult(found.part, job, task.request.rows) && { whole: true }),
-    });
-  };
-  await Promise.all(last.map(end));
-  return over;
+  if (last.length === 0) return new Map();
+  const tallies = last.every(isOnlyPart) ? [] : await countPartsOfJobs(query, listJobs(last));
+  const ended = last.filter(({ found, job }, at) => completesJob(found.part.kind, job, tallies[at] ?? noOtherParts));
+  if (ended.length > 0) moveJobs(writeAtCommit, listJobs(ended), 'succeeded');
+  return new Map(
+    ended.map(({ task, job, found }) => [
+      task,
+      { ended: true, ...(!found.staged && isWholeResult(found.part, job, task.request.rows) && { whole: true }) },
+    ]),
+  );
 }
+
+const noOtherParts = { open: 0, failed: 0, fatal: false };
+
+/** The first part with all items has succeeded, so the job has no other part to count. That saves a round trip. */
+function isOnlyPart({ job, decision: { settled, children } }: AcceptedCommit): boolean {
+  const [part, other] = settled;
+  const hasAllItems = part?.kind === 'map' && part.from === 0 && part.to === job.items && part.tries === 0;
+  return hasAllItems && part.state === 'committed' && other === undefined && children.length === 0;
+}
+
+const listJobs = (commits: readonly AcceptedCommit[]): FactsRow[] => commits.map(({ job }) => job);
 
 /**
  * Records which jobs ran parts in a weaker sandbox mode than `bwrap`. Updates the jobs in the order of their numbers, which prevents
@@ -59,10 +68,13 @@ export function recordNodeWork(writeAtCommit: WriteAtCommit, accepted: readonly 
 /** The numbers of the commits in one transaction that store results of items. */
 export class CommitNumbers {
   readonly #numbered: readonly AcceptedCommit[];
+  readonly #later = new Map<AcceptedCommit, number>();
   #counters: Promise<{ job_no: number; last_no: number }[]> = Promise.resolve([]);
 
   constructor(accepted: readonly AcceptedCommit[]) {
     this.#numbered = accepted.filter(({ decision }) => decision.hasResults);
+    for (const ofJob of Map.groupBy(this.#numbered, ({ job }) => job.no).values())
+      ofJob.forEach((commit, at) => this.#later.set(commit, ofJob.length - 1 - at));
   }
 
   /** Sends the statement that takes the numbers. It does not wait for the reply, so that no round trip happens while counters are locked. */
@@ -75,8 +87,7 @@ export class CommitNumbers {
 
   /** Returns how many numbered commits of the same job follow this one. Returns undefined if it gets no number. */
   countLater(outcome: AcceptedCommit): number | undefined {
-    const at = this.#numbered.indexOf(outcome);
-    return at < 0 ? undefined : this.#numbered.slice(at + 1).filter(({ job }) => job.no === outcome.job.no).length;
+    return this.#later.get(outcome);
   }
 
   /** Returns the fields for the reply of each numbered commit. Call it after the transaction has succeeded. */

@@ -3,7 +3,7 @@ import { Injectable, type OnApplicationShutdown } from '@nestjs/common';
 import { Database } from '../database/database.service.js';
 import { commitBatch, prepareCommit } from './commit-batch.js';
 import type { CommitReply, CommitRequest, CommitTask } from './commit-task.js';
-import { GroupCommit } from './group-commit.js';
+import { GroupCommit } from '../database/group-commit.js';
 
 /**
  * The commit of a part that ran for this time (ms) waits for other commits. In a large cluster, commits arrive too evenly to

@@ -7,7 +7,7 @@ import { Database, type Query, type WriteAtCommit } from '../database/database.s
 import { sql, toTable } from '../database/sql.js';
 import { createFitUpsert } from '../jobs/job-node-rows.js';
 import { type FactsRow, findRecord, lockJobs, requireRow } from '../jobs/job-rows.js';
-import { countParts, hasDoneItem, moveJob } from '../jobs/move-job.js';
+import { countParts, hasDoneItem, moveJobs } from '../jobs/move-job.js';
 import { lockTerm } from '../terms/term-rows.js';
 import {
   type FoundPart,
@@ -58,7 +58,7 @@ export class PlansRepository {
       const job = requireRow(request.job, jobs.get(request.job));
       const done = request.unlessDone === true && (await hasDoneItem(query, job));
       const decided = decideAdvance(job, { ...(await countParts(query, job)), done }, request);
-      if (decided.to) moveJob(writeAtCommit, job, decided.to, decided.failure);
+      if (decided.to) moveJobs(writeAtCommit, [job], decided.to, decided.failure);
       const rows = decided.parts.map((part) => toOpenPartJson(job, part));
       if (rows.length > 0) writeAtCommit(createOpenInsert(rows));
       const record = await findRecord(query, request.job);

@@ -28,6 +28,6 @@ export async function restart(
   await query(createOpenInsert([toOpenPartJson({ no: job.no, generation }, split)]));
   const restarted = createStateEvent(job.id, job.now, 'splitting', generation);
   const note = { event: 'note' as const, job: job.id, at: job.now, message: formatRestartNote(generation, reason) };
-  await query(createEventInsert(job.id, [note, restarted]));
+  await query(createEventInsert([note, restarted]));
   return { outcome: 'restarted', generation };
 }

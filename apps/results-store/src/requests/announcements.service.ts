@@ -2,6 +2,7 @@ import { isUtf8 } from 'node:buffer';
 import {
   commandOutputStored,
   eventsAdded,
+  findPlace,
   jobChanged,
   jobEnded,
   jobResult,
@@ -11,7 +12,7 @@ import {
   tokensChanged,
 } from '@das/contracts';
 import { type Clock, type JobId, assertNever } from '@das/kernel';
-import type { ServiceBus } from '@das/messaging';
+import type { PublishOptions, ServiceBus } from '@das/messaging';
 import { BUS, CLOCK, hashToken } from '@das/platform';
 import { type Announcement, listSplitAnnouncements } from '@das/store-core';
 import { Inject, Injectable } from '@nestjs/common';
@@ -50,9 +51,9 @@ export class AnnouncementsService {
    * Publishes the announcements in order. `raw` contains the bytes of the request.
    * @throws Fault STORE_UNAVAILABLE if an announcement depends on a job that cannot be read.
    */
-  async announce(announcements: readonly Announcement[], raw: Uint8Array): Promise<void> {
+  async announce(announcements: readonly Announcement[], raw: Uint8Array, isBatched = false): Promise<void> {
     for (const announcement of announcements) {
-      if (announcement.kind !== 'splitRejected') this.#publish(announcement, raw);
+      if (announcement.kind !== 'splitRejected') this.#publish(announcement, raw, { isBatched });
       else {
         const { job } = await this.jobs.getJob({ job: announcement.attempt.job });
         await this.announce(listSplitAnnouncements(announcement.attempt, job?.generation), raw);
@@ -60,32 +61,37 @@ export class AnnouncementsService {
     }
   }
 
-  #publish(announcement: Exclude<Announcement, { kind: 'splitRejected' }>, raw: Uint8Array): void {
+  #publish(
+    announcement: Exclude<Announcement, { kind: 'splitRejected' }>,
+    raw: Uint8Array,
+    options: PublishOptions,
+  ): void {
     switch (announcement.kind) {
       case 'jobChanged': {
         const { body } = announcement;
         const added = body.added && { ...body.added, bytes: raw.length };
         const lines = (body.created ?? added) && raw.length > 0 && inline('lines', raw);
-        return this.bus.publish(jobChanged, { ...body, ...(added && { added }), ...lines });
+        const isBatched = body.created !== undefined && findPlace(body.created) !== undefined;
+        return this.bus.publish(jobChanged, { ...body, ...(added && { added }), ...lines }, { isBatched });
       }
       case 'blockStored':
         return this.wakeSoon(announcement.body.job);
       case 'jobEnded': {
         const { result } = announcement.hasResult ? inline('result', raw) : {};
-        if (result !== undefined) this.bus.publish(jobResult, { job: announcement.body.job, result });
-        return this.bus.publish(jobEnded, announcement.body);
+        if (result !== undefined) this.bus.publish(jobResult, { job: announcement.body.job, result }, options);
+        return this.bus.publish(jobEnded, announcement.body, options);
       }
       case 'resultsStored': {
         const { body, rows } = announcement;
         const { lines } = rows ? inline('lines', raw) : {};
-        return this.bus.publish(resultsStored, { ...body, ...(rows && lines && { output: { rows, lines } }) });
+        return this.bus.publish(resultsStored, { ...body, ...(rows && lines && { output: { rows, lines } }) }, options);
       }
       case 'commandOutputStored':
         return this.bus.publish(commandOutputStored, announcement.body);
       case 'lockReleased':
         return this.bus.publish(lockReleased, { digest: hashToken(announcement.body.name) });
       case 'eventsAdded':
-        return this.bus.publish(eventsAdded, announcement.body);
+        return this.bus.publish(eventsAdded, announcement.body, options);
       case 'tokensChanged':
         return this.bus.publish(tokensChanged, {});
       default:

@@ -1,12 +1,15 @@
 import {
+  type CommitRequest,
   Fault,
   type JobCounts,
   type JobRecord,
   type Operation,
   type ReplyOf,
   commitPart,
+  createJob,
   getJob,
   jobIdSchema,
+  limits,
   listJobs,
   putObjectPage,
   readItems,
@@ -54,9 +57,10 @@ export class StoreClient {
     raw?: Uint8Array,
     signal?: AbortSignal,
   ): Promise<TypedReply<Reply>> {
-    const options = { timeoutMs: this.timeoutMs, ...(raw && { raw }) };
+    const isBatched = isOfSmallJob(operation, body, raw);
+    const options = { timeoutMs: this.timeoutMs, ...(raw && { raw }), ...(isBatched && { isBatched }) };
     const window = this.#windows.get(operation.name);
-    if (window === undefined) return this.bus.request(operation, body, options);
+    if (window === undefined || isBatched) return this.bus.request(operation, body, options);
     return window.run((tryMs) =>
       signal?.aborted ? Promise.reject(new StoppedError()) : this.bus.request(operation, body, { ...options, tryMs }),
     );
@@ -143,6 +147,13 @@ export class StoreClient {
       throw new Fault('JOB_NOT_FOUND', 'there are no jobs yet', { hint: 'start one with das run SCRIPT' });
     return newest.spec.job;
   }
+}
+
+/** The requests that begin and end small jobs share their messages, so they need not take turns. */
+function isOfSmallJob<Request>({ name }: Operation<Request, unknown>, body: Request, raw?: Uint8Array): boolean {
+  if (name === createJob.name) return true;
+  const hasPlace = name === commitPart.name && (body as CommitRequest).hasPlace === true;
+  return hasPlace && (raw?.length ?? 0) <= limits.inlineCharsMax;
 }
 
 /** Returns the fault JOB_NOT_FOUND. */

@@ -56,6 +56,7 @@ function createRequest(context: PartContext, outcome: PartOutcome, busyMs: numbe
     busyMs,
     ...(outcome.failures.length > 0 && context.mayHaveEffects() && { mayHaveEffects: true }),
     ...(context.locks.isUsed && { usesLocks: true }),
+    ...(assignment.place && { hasPlace: true }),
     ...(assignment.mayEndJob === true ? { mayEndJob: true } : {}),
   };
 }

@@ -24,6 +24,7 @@ export * from './events.js';
 export * from './input.js';
 export * from './job-changes.js';
 export * from './job-metrics.js';
+export * from './job-outcomes.js';
 export * from './leader.js';
 export * from './live-attempts.js';
 export * from './locks.js';

@@ -192,6 +192,7 @@ export const commitPart = defineOperation(
       .optional()
       .describe('unfinished items can have started locally, so they must stay with their journal'),
     isTraced: z.boolean().optional().describe('the job has a trace, so the store also keeps failures that are retried'),
+    hasPlace: z.boolean().optional().describe('the attempt had a place, so its messages can be batched'),
     mayEndJob: z
       .boolean()
       .optional()

@@ -116,6 +116,8 @@ export const limits = {
    * store.
    */
   inlineCharsMax: 2_048,
+  /** Maximum number of jobs in one request to `/v1/job-batches`. */
+  batchJobsMax: 128,
   /** Maximum size of the result of one item as JSON text. */
   resultBytesMax: 16 * 1024 * 1024,
   /** Maximum number of items of a sample (`sample`). */

@@ -19,6 +19,7 @@ interface PlacedJob {
   readonly items: number;
   readonly spec: {
     readonly workerKey?: string | undefined;
+    readonly command?: unknown;
     readonly functions: { readonly map: boolean; readonly reduce: boolean; readonly gather: boolean };
     readonly input: { readonly kind: string; readonly open?: unknown };
     readonly options: Needs & {
@@ -30,9 +31,11 @@ interface PlacedJob {
 
 /** Returns the place that each item of a job takes. Returns undefined if its parts need a worker to themselves. */
 export function findPlace({ spec, sealed, items }: PlacedJob): Place | undefined {
-  const { workerKey: key, functions, input, options } = spec;
+  const { workerKey: key, command, functions, input, options } = spec;
   const { itemsPerSlot: perWorker = 1, gpus = 0, concurrency, rate } = options;
   if (key === undefined || perWorker === 1 || !sealed || items > Math.min(perWorker, placedItemsMax)) return undefined;
+  // Each item of a command is a process of its own.
+  if (command !== undefined) return undefined;
   if (!functions.map || functions.reduce || functions.gather || input.kind === 'split' || input.open) return undefined;
   if (gpus > 0 || options.speculativeAttempts === true || (options.hosts ?? options.itemsPerPart) !== undefined)
     return undefined;

@@ -32,6 +32,7 @@ export const storeOperations = {
   stageOutput: { operation: contracts.stageOutput, raw: 'request' },
   commitPart: { operation: contracts.commitPart, raw: 'request' },
   readOutput: { operation: contracts.readOutput, raw: 'reply' },
+  readOutcomes: { operation: contracts.readOutcomes },
   appendCommandOutput: { operation: contracts.appendCommandOutput, raw: 'request' },
   readCommandOutput: { operation: contracts.readCommandOutput, raw: 'reply' },
   appendEvents: { operation: contracts.appendEvents },

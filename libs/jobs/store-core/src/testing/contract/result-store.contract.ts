@@ -10,6 +10,7 @@ import { sessionRules } from './sessions.contract.js';
 import { openJobRules } from './open-jobs.contract.js';
 import { inputRules } from './input.contract.js';
 import { lastCommitRules } from './last-commits.contract.js';
+import { smallJobRules } from './small-jobs.contract.js';
 import { liveAttemptRules } from './live-attempts.contract.js';
 import { lockRules } from './locks.contract.js';
 import { keyRules } from './keys.contract.js';
@@ -57,6 +58,7 @@ export function resultStoreContract(name: string, start: () => Promise<StoreHarn
       userTextRules,
       termRules,
       liveAttemptRules,
+      smallJobRules,
       lockRules,
       startRules,
       changeRules,

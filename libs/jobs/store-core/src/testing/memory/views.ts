@@ -4,6 +4,7 @@ import {
   formatJobCursor,
   hasNodeStatistics,
   getOwner,
+  getResultKind,
   limits,
   isJobEnded,
   isOutputOfItems,
@@ -102,6 +103,19 @@ export const readOutput: MemoryOperation<'readOutput'> = (context, request) => {
     raw: Buffer.concat(page.rows.map(({ data }) => data)),
   };
 };
+
+export const readOutcomes: MemoryOperation<'readOutcomes'> = ({ data }, { jobs, owner }) => {
+  const found = [...new Set(jobs)].flatMap((id) => data.jobs.get(id) ?? []);
+  const visible = found.filter(({ spec }) => owner === undefined || owner === getOwner(spec));
+  return { jobs: visible.map((job) => ({ job: job.spec.job, state: job.state, ...findSmallResult(job) })) };
+};
+
+function findSmallResult({ spec, state, items, outputs, resultsOf }: MemoryJob): { result?: string } {
+  const [row, second] = outputs.values();
+  const isWhole = row?.kind === 'map' && second === undefined && row.from === 0 && row.to === items;
+  const isResult = state === 'succeeded' && getResultKind(spec.functions) === 'map' && resultsOf.length === 0;
+  return isWhole && isResult && row.bytes <= limits.inlineCharsMax ? { result: Buffer.from(row.data).toString() } : {};
+}
 
 export const getJob: MemoryOperation<'getJob'> = (context, request) => {
   const job = context.data.jobs.get(request.job);
