@@ -1,6 +1,6 @@
 // @tier ci
 // The gate of counts (ADR 34). Times vary too much for a test, so it counts the work that causes them.
-import { randomBytes } from 'node:crypto';
+import { randomBytes, randomUUID } from 'node:crypto';
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { api, partIdSchema } from '@das/contracts';
@@ -68,6 +68,30 @@ it('a small job that shares workers costs the recorded calls', async () => {
     for (let count = 0; count < parts; count += 1) await runJob();
   });
   expectCounts('a job of 10 items that shares workers', divideByParts(calls, parts));
+});
+
+it.each([
+  ['a job of `pool.submit` with one item', 1, /./],
+  // The commits of these jobs form groups by their timing.
+  ['the start of 25 such jobs', 25, /HTTP|create-job|free-slots|assign|job-changed|submission_keys/],
+])('%s costs the recorded calls', async (scenario, size, counted) => {
+  const job = {
+    code: script('def map(n):\n    return n\n'),
+    input: { items: [1] },
+    shareWorkers: true,
+    itemsPerSlot: 50,
+  };
+  const runBatch = async (): Promise<void> => {
+    const lines = Array.from({ length: size }, () => JSON.stringify({ ...job, idempotencyKey: randomUUID() }));
+    const response = await running.node(1).open(api.submitJobs, { waitMs: 60_000 }, { upload: lines.join('\n') });
+    expect((await response.text()).match(/"result":"1\\n"/g)).toHaveLength(size);
+  };
+  await runBatch();
+  const calls = await countCalls(running, async () => {
+    for (let count = 0; count < parts; count += 1) await runBatch();
+  });
+  const counts = Object.entries(divideByParts(calls, parts)).filter(([name]) => counted.test(name));
+  expectCounts(scenario, Object.fromEntries(counts));
 });
 
 it.each([

@@ -1,12 +1,11 @@
-import { type ArgumentsHost, Catch, type ExceptionFilter, HttpException, Inject, Injectable } from '@nestjs/common';
-import { Fault, type Problem } from '@das/contracts';
+import { type ArgumentsHost, Catch, type ExceptionFilter, Inject, Injectable } from '@nestjs/common';
 import { getErrorMessage } from '@das/kernel';
-import { LOGGER, type Logger, NEW_ID } from '@das/platform';
+import { LOGGER, type Logger } from '@das/platform';
 import type { Request, Response } from 'express';
 import { type Observable, throwError } from 'rxjs';
 import { apiLimits } from '../shared/config.js';
 import { LockHeldFault } from '../locks/locks.service.js';
-import { createInternalFault, toProblemDocument } from '../jobs/problem.js';
+import { ProblemsService } from '../shared/problems.service.js';
 
 /** Converts errors of REST handlers to problem documents. The NATS transporter converts the errors of its own handlers. */
 @Catch()
@@ -14,7 +13,7 @@ import { createInternalFault, toProblemDocument } from '../jobs/problem.js';
 export class ProblemFilter implements ExceptionFilter {
   constructor(
     @Inject(LOGGER) private readonly log: Logger,
-    @Inject(NEW_ID) private readonly createId: () => string,
+    private readonly problems: ProblemsService,
   ) {}
 
   catch(thrown: unknown, host: ArgumentsHost): Observable<never> | void {
@@ -34,34 +33,11 @@ export class ProblemFilter implements ExceptionFilter {
       response.destroy();
       return;
     }
-    const problem = this.toProblem(thrown, request);
+    const problem = this.problems.describe(thrown, request);
     if (problem.status === 503 || ['IDEMPOTENCY_KEY_IN_USE', 'NODE_BUSY'].includes(problem.code))
       response.setHeader('Retry-After', String(apiLimits.retryAfterS));
     if (thrown instanceof LockHeldFault) response.setHeader('Retry-After', String(thrown.retryAfterS));
     if (problem.status === 401) response.setHeader('WWW-Authenticate', 'Bearer');
     response.status(problem.status).type('application/problem+json').send(JSON.stringify(problem));
   }
-
-  private toProblem(thrown: unknown, request: Request): Problem {
-    if (thrown instanceof Fault) return toProblemDocument(thrown);
-    const status = toStatus(thrown);
-    if (status >= 400 && status < 500)
-      return toProblemDocument(new Fault('REQUEST_INVALID', 'the request could not be parsed'));
-    const id = this.createId();
-    const error =
-      thrown instanceof Error ? { message: thrown.message, stack: thrown.stack } : { message: String(thrown) };
-    this.log.error(
-      { id, method: request.method, path: request.path, error },
-      'a request failed because of an internal error',
-    );
-    return toProblemDocument(createInternalFault(id));
-  }
-}
-
-/** Returns the HTTP status that Express and Nest attach to their errors, or 500. */
-function toStatus(thrown: unknown): number {
-  if (thrown instanceof HttpException) return thrown.getStatus();
-  const status: unknown =
-    typeof thrown === 'object' && thrown !== null && 'status' in thrown ? thrown.status : undefined;
-  return typeof status === 'number' ? status : 500;
 }

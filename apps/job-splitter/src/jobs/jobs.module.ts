@@ -10,6 +10,8 @@ import { FilesController } from './results/files.controller.js';
 import { FollowResultsService } from './results/follow-results.service.js';
 import { ItemOutputsService } from './results/item-outputs.service.js';
 import { JobFilesService } from './results/job-files.service.js';
+import { OutcomesController } from './results/outcomes.controller.js';
+import { OutcomesService } from './results/outcomes.service.js';
 import { PartialResultsService } from './results/partial-results.service.js';
 import { ResultsService } from './results/results.service.js';
 import { UnorderedResultsService } from './results/unordered-results.service.js';
@@ -32,6 +34,7 @@ const services = [
   JobSignalsService,
   WaitingReasonsService,
   ResultsService,
+  OutcomesService,
   PartialResultsService,
   JobFilesService,
   CommandOutputService,
@@ -44,6 +47,7 @@ const services = [
   controllers: [
     JobsController,
     ResultsController,
+    OutcomesController,
     RowsController,
     FilesController,
     EventsController,

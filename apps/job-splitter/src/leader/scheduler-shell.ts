@@ -177,7 +177,8 @@ export class SchedulerShell {
     const options = { traceparent, attributes: { 'das.job': spec.job, 'das.node': node } };
     try {
       await withSpan('leader.assign', options, async () => {
-        const { body } = await this.context.bus.request(assignParts, request, { node, timeoutMs: assignTimeoutMs });
+        const sending = { node, timeoutMs: assignTimeoutMs, isBatched: assignments[0]?.place !== undefined };
+        const { body } = await this.context.bus.request(assignParts, request, sending);
         this.handle({ kind: 'sent', node, attempts: assignments, reply: body });
       });
     } catch (error) {

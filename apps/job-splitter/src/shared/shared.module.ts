@@ -8,6 +8,7 @@ import { HeartbeatsService } from './heartbeats.service.js';
 import { MetricsService } from './metrics.service.js';
 import { LoginsService } from './logins.service.js';
 import { OwnersService } from './owners.service.js';
+import { ProblemsService } from './problems.service.js';
 
 /** The services that several features use. */
 @Module({
@@ -17,12 +18,13 @@ import { OwnersService } from './owners.service.js';
     LoginsService,
     MetricsService,
     OwnersService,
+    ProblemsService,
     {
       provide: StoreClient,
       useFactory: (bus: ServiceBus, clock: Clock) => new StoreClient(bus, clock, apiLimits.storeTimeoutMs),
       inject: [BUS, CLOCK],
     },
   ],
-  exports: [ApiSettings, StoreClient, HeartbeatsService, LoginsService, MetricsService, OwnersService],
+  exports: [ApiSettings, StoreClient, HeartbeatsService, LoginsService, MetricsService, OwnersService, ProblemsService],
 })
 export class SharedModule {}

@@ -14,11 +14,10 @@ export interface Block {
 export type InputBlocks = AsyncIterable<readonly Block[]> | Iterable<readonly Block[]>;
 
 const newline = 0x0a;
-const encoder = new TextEncoder();
 
 /** Packs items into blocks within the bounds of `limits`. The boundaries depend only on the items, not on when they arrive. */
 export class BlockBuilder {
-  #buffer = new Uint8Array(limits.blockBytes);
+  #chunks: Uint8Array[] = [];
   #filled = 0;
   #no = 0;
   #from = 0;
@@ -36,7 +35,7 @@ export class BlockBuilder {
 
   /** Like {@link add}, but several times faster for small items, because they are encoded and copied together. */
   addAll(items: readonly string[]): Block[] {
-    return items.length === 0 ? [] : this.#addLines(encoder.encode(`${items.join('\n')}\n`));
+    return items.length === 0 ? [] : this.#addLines(Buffer.from(`${items.join('\n')}\n`));
   }
 
   #addLines(lines: Uint8Array): Block[] {
@@ -53,7 +52,7 @@ export class BlockBuilder {
     return this.#filled >= limits.blockBytes || this.#items - this.#from >= limits.blockItemsMax;
   }
 
-  /** Copies the first lines that fit into the current block, and returns their size. Any line fits into an empty block. */
+  /** Adds the first lines that fit to the current block, and returns their size. Any line fits into an empty block. */
   #fill(lines: Uint8Array): number {
     const start = this.#filled;
     let size = 0;
@@ -64,16 +63,15 @@ export class BlockBuilder {
       this.#filled = start + end;
       this.#items += 1;
     }
-    if (size > this.#buffer.length) this.#buffer = new Uint8Array(size);
-    this.#buffer.set(lines.subarray(0, size), start);
+    this.#chunks.push(lines.subarray(0, size));
     return size;
   }
 
   /** Returns the current block, if it contains items. */
   flush(): readonly Block[] {
     if (this.#filled === 0) return [];
-    const block = { no: this.#no, from: this.#from, to: this.#items, bytes: this.#buffer.subarray(0, this.#filled) };
-    this.#buffer = new Uint8Array(limits.blockBytes);
+    const block = { no: this.#no, from: this.#from, to: this.#items, bytes: Buffer.concat(this.#chunks) };
+    this.#chunks = [];
     this.#filled = 0;
     this.#no += 1;
     this.#from = this.#items;

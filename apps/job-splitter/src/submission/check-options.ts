@@ -43,9 +43,10 @@ export function checkOptions(submission: Submission, { language, functions, inpu
     storedFiles: submission.outputFiles === true || !hasTrait(language, 'runsCommand'),
   };
   const isResubmission = submission.input !== undefined && 'job' in submission.input;
-  const given = formatOptions(optionFields, submission);
-  for (const { path, needs } of optionFields) {
-    if (needs === undefined || has[needs] || given[path] === undefined || given[path] === neutral[path]) continue;
+  const unmet = optionFields.filter(({ needs }) => needs !== undefined && !has[needs]);
+  const given = formatOptions(unmet, submission);
+  for (const { path, needs } of unmet) {
+    if (needs === undefined || given[path] === undefined || given[path] === neutral[path]) continue;
     throw createFieldFault(path, `this option applies only to ${optionNeeds[needs]}`, {
       hint: `submit the job without this option${isResubmission ? resubmissionHint : ''}`,
     });

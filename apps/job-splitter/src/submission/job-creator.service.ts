@@ -1,5 +1,13 @@
 import { Inject, Injectable } from '@nestjs/common';
-import { type JobRecord, type JobSpec, type ReplyOf, type RequestOf, abandonJob, createJob } from '@das/contracts';
+import {
+  type JobRecord,
+  type JobSpec,
+  type ReplyOf,
+  type RequestOf,
+  abandonJob,
+  createJob,
+  findPlace,
+} from '@das/contracts';
 import { type NodeId, getErrorMessage } from '@das/kernel';
 import { LOGGER, type Logger } from '@das/platform';
 import { StoreClient } from '@das/store-client';
@@ -73,8 +81,9 @@ export class JobCreatorService {
     const all = [...(job.objects ?? []), ...(more.objects ?? [])];
     const request = { spec, codeText, ...more, ...(all.length > 0 && { objects: all }) };
     const store = async (startOn?: NodeId) => (await this.store.ask(createJob, { ...request, startOn }, lines)).body;
+    const slots = { place: findPlace({ spec, sealed: true, items: 1 }) };
     for (let takeovers = 0; ; takeovers++) {
-      const body = await (canStartHere(request) ? this.starter.startHere({}, lines, store) : store());
+      const body = await (canStartHere(request) ? this.starter.startHere(slots, lines, store) : store());
       const held = body.job.spec;
       if (body.key?.verdict === 'different') throw createKeyReusedFault(held.job);
       if (body.key?.verdict !== 'uploading') return body;

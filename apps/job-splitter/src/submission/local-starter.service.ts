@@ -13,13 +13,14 @@ import {
   limits,
   optionsWith,
 } from '@das/contracts';
-import { type NodeId, getErrorMessage } from '@das/kernel';
-import type { ServiceBus } from '@das/messaging';
+import { type NodeId, getErrorMessage, shareBatches } from '@das/kernel';
+import { type ServiceBus, waitForSiblings } from '@das/messaging';
 import { BUS, LOGGER, type Logger, NODE_ID } from '@das/platform';
 import { toFirstAssignment } from '@das/scheduler';
 
 type Create = RequestOf<typeof createJob>;
 type Created = ReplyOf<typeof createJob>;
+type Slots = RequestOf<typeof countFreeSlots>;
 
 /** Timeout for the request for the free slots of this node (ms). If there is no reply, the node counts as busy. */
 const slotsTimeoutMs = 250;
@@ -31,8 +32,16 @@ const slotsTimeoutMs = 250;
  */
 @Injectable()
 export class LocalStarterService {
-  /** Number of jobs that are being created and that this node may run itself. Each of these jobs needs its own free slot. */
+  /** Number of jobs that are being created and that this node may run itself. Each of these jobs needs its own free slot or place. */
   #startingHere = 0;
+  /** Equal questions of one moment share a request. */
+  readonly #countFreeSlots = shareBatches<Slots, number>(
+    async (all) => {
+      const counts = new Map<string, Promise<number>>();
+      return all.map((slots) => counts.getOrInsertComputed(JSON.stringify(slots), () => this.#askExecutor(slots)));
+    },
+    { pause: waitForSiblings },
+  );
 
   constructor(
     @Inject(NODE_ID) private readonly node: NodeId,
@@ -45,13 +54,13 @@ export class LocalStarterService {
    * `slots` says which slots count, and `items` contains the items of the part.
    */
   async startHere<Reply extends Pick<ReplyOf<typeof appendBlock>, 'job' | 'started'>>(
-    slots: RequestOf<typeof countFreeSlots>,
+    slots: Slots,
     items: Uint8Array | undefined,
     store: (startOn?: NodeId) => Promise<Reply>,
   ): Promise<Reply> {
-    const place = (this.#startingHere += 1);
+    const rank = (this.#startingHere += 1);
     try {
-      const reply = await store(place <= (await this.#countFreeSlots(slots)) ? this.node : undefined);
+      const reply = await store(rank <= (await this.#countFreeSlots(slots)) ? this.node : undefined);
       const { job, started } = reply;
       if (job !== undefined && started !== undefined && started.term > 0) void this.#assign(job, started, items);
       return reply;
@@ -60,7 +69,7 @@ export class LocalStarterService {
     }
   }
 
-  async #countFreeSlots(slots: RequestOf<typeof countFreeSlots>): Promise<number> {
+  async #askExecutor(slots: Slots): Promise<number> {
     const asked = this.bus.request(countFreeSlots, slots, { node: this.node, timeoutMs: slotsTimeoutMs, once: true });
     return (await asked.catch(() => undefined))?.body.free ?? 0;
   }
@@ -77,7 +86,7 @@ export class LocalStarterService {
     const leaderRef = { term, leader: this.node, writeSeq: 0 };
     const request = { leaderRef, spec: job.spec, assignments: [toFirstAssignment(job, part, toShortText(items))] };
     try {
-      await this.bus.request(assignParts, request, { node: this.node });
+      await this.bus.request(assignParts, request, { node: this.node, isBatched: true });
     } catch (error) {
       this.log.warn(
         { job: job.spec.job, error: getErrorMessage(error) },

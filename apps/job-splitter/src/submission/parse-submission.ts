@@ -14,6 +14,7 @@ import {
   submissionSchema,
 } from '@das/contracts';
 import { formatExactJson, hasExactNumber } from '@das/input';
+import { compileIfHot } from '@das/messaging';
 import { itemsMax } from './input/blocks.js';
 import { checkInputFormat } from './check-options.js';
 import { toFilename, withCommand } from './command.js';
@@ -29,7 +30,7 @@ const smallObjectBytesMax = 4 * 1024;
  * @throws Fault REQUEST_INVALID with the name of the field; SCRIPT_LANGUAGE; SCRIPT_EMPTY.
  */
 export function parseSubmission(value: unknown, archive = false): CheckedSubmission {
-  const parsed = submissionSchema.safeParse(value);
+  const parsed = compileIfHot(submissionSchema).safeParse(value);
   if (!parsed.success)
     throw createValidationFault(
       parsed.error,
@@ -137,7 +138,7 @@ function checkText({ filename, text }: CheckedCode): void {
 }
 
 function checkParams(params: Submission['params']): void {
-  const bytes = new TextEncoder().encode(formatExactJson(params)).length;
+  const bytes = Buffer.byteLength(formatExactJson(params));
   if (bytes <= paramsBytesMax) return;
   throw new Fault('REQUEST_INVALID', `the parameters have ${bytes} bytes as JSON`, {
     field: 'params',

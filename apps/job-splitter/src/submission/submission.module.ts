@@ -21,6 +21,7 @@ import { ReferencesService } from './references.service.js';
 import { SubmitterService } from './submitter.service.js';
 import { WorkerPrewarmerService } from './worker-prewarmer.service.js';
 import { OpenJobsController } from './open-jobs.controller.js';
+import { SubmitBatchController } from './submit-batch.controller.js';
 import { SubmitController } from './submit.controller.js';
 import { ScriptsController } from './code/scripts.controller.js';
 import { LocalStarterService } from './local-starter.service.js';
@@ -28,7 +29,7 @@ import { LocalStarterService } from './local-starter.service.js';
 /** Checks scripts, stores input, and creates jobs. */
 @Module({
   imports: [SharedModule, ClusterModule, JobsModule, ObjectsModule],
-  controllers: [OpenJobsController, ScriptsController, SubmitController],
+  controllers: [OpenJobsController, ScriptsController, SubmitController, SubmitBatchController],
   providers: [
     ScriptsService,
     CodeBundlesService,

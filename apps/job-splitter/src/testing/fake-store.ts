@@ -28,6 +28,7 @@ import {
   listRepeats,
   readBlob,
   readItems,
+  readOutcomes,
   readOutput,
   readPolicies,
   startSession,
@@ -130,6 +131,7 @@ export class FakeStore {
       return reply;
     });
     await bus.handle(readOutput, (body) => this.#read(body));
+    await bus.handle(readOutcomes, async (body) => store.readOutcomes(body).finally(() => this.onRead()));
     await bus.handle(readBlob, (body) => store.readBlob(body));
     await bus.handle(readItems, (body) => store.readItems(body));
     await bus.handle(startSession, async (body) => (this.#checkFault(), store.startSession(body)));

@@ -6,7 +6,7 @@ import { findValue } from './core/json-text.js';
  * Matches every text with a number that JavaScript cannot represent exactly. It also matches some other texts, which are then parsed
  * correctly but more slowly.
  */
-const mayBeInexact = /[\d.]{16}|\d[eE]/;
+const mayBeInexact = /(?:^|[:,[\s])-?(?:[\d.]{16}|[\d.]{1,15}[eE])/;
 
 /**
  * Like `JSON.parse`, but keeps all digits. A number that JavaScript cannot represent exactly becomes an object. {@link formatExactJson}
@@ -97,6 +97,6 @@ export function withExactItems(value: unknown, json: string): unknown {
 
 /** Parses the parameters of a submission again, so that their numbers keep the typed characters. `json` must be the valid JSON text of `value`. */
 export function withTypedParams(value: unknown, json: string): unknown {
-  const params = findValue(json, ['params']);
+  const params = (value as { params?: unknown } | null)?.params ? findValue(json, ['params']) : undefined;
   return params?.startsWith('{') ? { ...(value as object), params: parseTypedValue(params) } : value;
 }

@@ -17,7 +17,8 @@ import { CLOCK } from '@das/platform';
 import { createBundleNotFoundFault } from '@das/store-core';
 import { ArchiveLimiter } from '../../body/code-part.js';
 import { UserObjects } from '../../objects/user-objects.js';
-import type { Caller } from '../../shared/caller.js';
+import { type Caller, getVisibleOwner } from '../../shared/caller.js';
+import { getOrCreate, shareResult } from '../../shared/shared-result.js';
 
 /** A bundle that is stored as an object. */
 export interface StoredBundle {
@@ -30,12 +31,15 @@ export interface StoredBundle {
 
 /** Number of bundles whose list of objects stays in memory. A list has at most a few megabytes. */
 const knownMax = 32;
+/** Maximum age of the result of `findRecent` (ms). */
+const recentMs = 1_000;
 
 /** Verifies code bundles and stores each of them once, identified by its digest. */
 @Injectable()
 export class CodeBundlesService {
   readonly limiter = new ArchiveLimiter();
   readonly #known = new LRUCache<string, readonly BundleFile[]>({ max: knownMax });
+  readonly #recent = new LRUCache<string, () => Promise<StoredBundle>>({ max: knownMax });
 
   constructor(
     @Inject(CLOCK) private readonly clock: Clock,
@@ -47,6 +51,20 @@ export class CodeBundlesService {
     const bundle = await this.#find(digest, caller);
     if (bundle === undefined) throw createBundleNotFoundFault(digest);
     return bundle;
+  }
+
+  /**
+   * Like {@link find} and {@link checkObjects}, for the many jobs of a pool: a bundle that was complete a moment ago needs no query. The store
+   * checks again that it exists.
+   */
+  findRecent(digest: string, caller: Caller): Promise<StoredBundle> {
+    const load = async (): Promise<StoredBundle> => {
+      const bundle = await this.find(digest, caller);
+      await this.checkObjects(bundle, caller);
+      return bundle;
+    };
+    const share = () => shareResult(this.clock, (_, found) => (found ? recentMs : 0), load);
+    return getOrCreate(this.#recent, `${digest} ${getVisibleOwner(caller) ?? ''}`, share)();
   }
 
   /**

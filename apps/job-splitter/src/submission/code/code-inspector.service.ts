@@ -37,8 +37,7 @@ export class CodeInspectorService {
 
   /** Returns the functions that the code of a submission defines. If the code is an archive, stores it first. */
   async inspect(given: CheckedSubmission, archive: Uint8Array | undefined, caller: Caller): Promise<InspectedCode> {
-    const bundle = await this.resolveBundle(given.code, archive, caller);
-    if (bundle) await this.bundles.checkObjects(bundle, caller);
+    const bundle = await this.resolveBundle(given, archive, caller);
     // Replace the code with the digest of its bundle. A client can then repeat the submission with only this digest, and gets the same job.
     const submission = bundle ? { ...given, code: toBundledCode(given.code, bundle.digest) } : given;
     const inspected = await this.scripts.inspect(submission, bundle?.encoded);
@@ -62,12 +61,15 @@ export class CodeInspectorService {
   }
 
   private async resolveBundle(
-    { bundle }: CheckedCode,
+    { code: { bundle: digest }, shareWorkers }: CheckedSubmission,
     archive: Uint8Array | undefined,
     caller: Caller,
   ): Promise<StoredBundle | undefined> {
-    if (archive !== undefined) return this.bundles.accept(archive, caller);
-    return bundle === undefined ? undefined : this.bundles.find(bundle, caller);
+    if (archive === undefined && digest === undefined) return undefined;
+    if (archive === undefined && shareWorkers === true) return this.bundles.findRecent(digest!, caller);
+    const bundle = await (archive ? this.bundles.accept(archive, caller) : this.bundles.find(digest!, caller));
+    await this.bundles.checkObjects(bundle, caller);
+    return bundle;
   }
 }
 

@@ -57,7 +57,7 @@ export function checkNodes(submission: Submission, nodes: readonly NodeView[]): 
 
 /** A submission has further fields, which are no options. */
 export const listUsedNewOptions = (options: JobOptions): string[] =>
-  knownNewOptions.filter((name) => listNewOptions(options).includes(name));
+  listNewOptions(options).filter((name) => knownNewOptions.includes(name));
 
 /** Returns the names of the nodes that could run a job now. */
 export const listRunners = (choice: NodeChoice, nodes: readonly NodeView[]): NodeId[] =>

@@ -30,5 +30,6 @@ it.each([
 
 it('lets the scope read change nothing but its own session', () => {
   const changing = operations.filter(([, { scope, http = 'GET ' }]) => scope === 'read' && !http.startsWith('GET '));
-  expect(changing.map(([name]) => name).sort()).toEqual(['createTicket', 'signOut']);
+  // `waitForJobs` only reads. Its IDs are too many for a URL.
+  expect(changing.map(([name]) => name).sort()).toEqual(['createTicket', 'signOut', 'waitForJobs']);
 });

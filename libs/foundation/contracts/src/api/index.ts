@@ -3,6 +3,7 @@ import type * as table from './table.js';
 
 export * as api from './table.js';
 export type { ApiOperation, InputOf } from './define.js';
+export type { Submitted } from './job-batches.js';
 export { type HttpRequest, type HttpRoute, type ParsedRoute, parseRoute, toHttpRequest } from './http.js';
 
 /** Any operation that REST offers. */

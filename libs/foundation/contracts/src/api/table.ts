@@ -1,5 +1,6 @@
 /* The table of the public API. Each export is one operation, and its name is the `operationId` in the OpenAPI document. */
 export * from './submissions.js';
+export * from './job-batches.js';
 export * from './jobs.js';
 export * from './ended-jobs.js';
 export * from './consumer-groups.js';

@@ -1,0 +1,43 @@
+import { z } from 'zod';
+import { jobViewSchema, problemSchema } from '../api-bodies.js';
+import { jobOutcomeSchema } from '../store/index.js';
+import { jobIdSchema } from '../values/ids.js';
+import { limits } from '../values/limits.js';
+import { defineRoute } from './define.js';
+import { text, waitMs } from './fields.js';
+import { submitJobOverNats } from './submissions.js';
+
+const submittedSchema = z
+  .object({ job: jobViewSchema.optional(), problem: problemSchema.optional() })
+  .describe('the job of a submission, or the problem that `POST /v1/jobs` would return');
+export type Submitted = z.infer<typeof submittedSchema>;
+
+export const submitJobs = defineRoute({
+  summary:
+    `Submit up to ${limits.batchJobsMax} jobs, one submission on each line. Each job is accepted or refused on its own. ` +
+    'When all accepted jobs are stored, the response has one line for each submission, in order. With `waitMs`, new jobs ' +
+    'that end within that time get a second line, as from `/v1/job-batches/wait`; ask that route for the others.',
+  http: 'POST /v1/job-batches',
+  scope: 'submit',
+  request: z.strictObject({ waitMs: waitMs('the end of the jobs') }),
+  upload: {
+    'application/x-ndjson': submitJobOverNats.request.extend({
+      traceparent: text.optional().describe('W3C trace context; the trace of the job continues it'),
+    }),
+  },
+  download: { 'application/x-ndjson': z.union([submittedSchema, jobOutcomeSchema]) },
+});
+
+export const waitForJobs = defineRoute({
+  summary:
+    'Wait for several jobs. Each job gets one line, as soon as it has ended or the time has passed. A job that does not ' +
+    'exist gets no line. If a job has succeeded but its line has no `result`, get it from `/v1/jobs/{id}/results`.',
+  http: 'POST /v1/job-batches/wait',
+  scope: 'read',
+  request: z.strictObject({
+    jobs: z.array(jobIdSchema).min(1).max(limits.batchJobsMax),
+    waitMs: waitMs('the end of the jobs'),
+  }),
+  bodyBytesMax: 64 * 1024,
+  download: { 'application/x-ndjson': jobOutcomeSchema },
+});
