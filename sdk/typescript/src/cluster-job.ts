@@ -1,14 +1,13 @@
 import {
   type ClusterClient,
   type CompletedItem,
-  ProblemError,
   followCompleted,
   followJob,
   parseResult,
   readWithFailover,
   splitLines,
 } from '@das/api-client';
-import { type Failure, type JobEvent, type JobView, api } from '@das/contracts';
+import { type Failure, type JobEvent, type JobOutcome, type JobView, api } from '@das/contracts';
 import { ItemError, JobError, WorkspaceError } from './errors.js';
 import { type CodeFacts, explainFailure } from './hints.js';
 import type { JobSource } from './job-source.js';
@@ -16,13 +15,11 @@ import type { JobRequest, Launch, StartedJob } from './launcher.js';
 import { type Envelope, isEnvelope, isPoolJob } from './pool/job-format.js';
 import type { Settled } from './types.js';
 
-/** After this time, a wait for results follows the events of the job (ms). */
-const smallJobMsMax = 5_000;
-
 /** The members of `Connection` that a job uses. That class returns jobs, so this file cannot import it. */
 interface JobConnection extends ClusterClient {
   openEnvelope(envelope: Envelope, signal: AbortSignal): Promise<unknown>;
   submit(request: JobRequest, signal: AbortSignal): Promise<JobView>;
+  waitBriefly(job: string, signal: AbortSignal): Promise<JobOutcome | undefined>;
   launch(launch: Launch, signal: AbortSignal): Promise<StartedJob>;
   runDas(args: readonly string[], signal: AbortSignal): Promise<unknown>;
 }
@@ -82,21 +79,14 @@ export class ClusterJob implements JobSource {
     return new ClusterJob(connection, started.id, facts, launch);
   }
 
-  /** Most jobs of a pool are small, so one request waits for the end and gets the results. In such a job, only a failure has the key `$error`. */
+  /** Most jobs of a pool are small, so their results come with their end. In such a job, only a failure has the key `$error`. */
   async *readResultsSoon(signal: AbortSignal): AsyncGenerator<unknown, boolean> {
-    if (!this.facts.isPoolJob) return false;
-    const request = { job: this.id, waitMs: smallJobMsMax };
-    const lines = splitLines(readWithFailover(this.connection, api.getResults, request, { signal }));
-    const first = await lines.next().catch((thrown: unknown) => {
-      if (!(thrown instanceof ProblemError)) throw thrown;
-    });
-    if (first === undefined) return false;
-    try {
-      for (let next = first; next.done !== true; next = await lines.next())
-        yield await this.#parseResult(next.value, true, signal);
-    } finally {
-      await lines.return();
-    }
+    const { state, result } = (this.facts.isPoolJob && (await this.connection.waitBriefly(this.id, signal))) || {};
+    if (state !== 'succeeded') return false;
+    const lines =
+      result?.split('\n').slice(0, -1) ??
+      splitLines(readWithFailover(this.connection, api.getResults, { job: this.id }, { signal }));
+    for await (const line of lines) yield await this.#parseResult(line, true, signal);
     return true;
   }
 

@@ -1,5 +1,5 @@
 import { ClusterClient, Condition, abandonJob, submitUnderKey } from '@das/api-client';
-import { type JobView, api } from '@das/contracts';
+import { type JobOutcome, type JobView, api } from '@das/contracts';
 import type { Cancel, Clock } from '@das/kernel';
 import { SystemClock } from '@das/platform/clock';
 import { ClusterJob } from './cluster-job.js';
@@ -166,7 +166,7 @@ export class Connection extends ClusterClient {
   }
 
   /** Creates one job, even if several nodes get the request. @throws ProblemError, NoClusterError; see {@link markUncertain}. */
-  async submit({ body, key = createKey(), retryOf, headers }: JobRequest, signal: AbortSignal): Promise<JobView> {
+  async submit({ key = createKey(), ...request }: JobRequest, signal: AbortSignal): Promise<JobView> {
     void this.discover();
     // The request outlives the signal for a moment. Otherwise the caller could not cancel a job that is already created.
     const late = new AbortController();
@@ -179,12 +179,8 @@ export class Connection extends ClusterClient {
     let keyTries = 0;
     try {
       return await submitUnderKey(this, key, {
-        send: (keyed) => {
-          const options = { upload: body as FormData, headers: { ...headers, ...keyed }, signal: late.signal };
-          return retryOf === undefined
-            ? this.call(api.submitJob, {}, options)
-            : this.call(api.retryJob, { job: retryOf }, options);
-        },
+        send: (keyed) =>
+          this.sendSubmission({ ...request, key, headers: { ...request.headers, ...keyed } }, late.signal),
         checkRepeat: (refusal, error) => {
           // A busy node makes progress, so the submission waits for as long as it takes. `call` has waited for an unavailable one.
           if (refusal === 'busy') late.signal.throwIfAborted();
@@ -197,6 +193,19 @@ export class Connection extends ClusterClient {
       signal.removeEventListener('abort', abortLater);
       cancel();
     }
+  }
+
+  /** Makes one try of {@link submit}. */
+  protected sendSubmission({ body, retryOf, headers }: JobRequest, signal: AbortSignal): Promise<JobView> {
+    const options = { upload: body as FormData, headers, signal };
+    return retryOf === undefined
+      ? this.call(api.submitJob, {}, options)
+      : this.call(api.retryJob, { job: retryOf }, options);
+  }
+
+  /** Waits for the end of a job of a pool, but only for a short time. Only Node.js has pools. */
+  waitBriefly(_job: string, _signal: AbortSignal): Promise<JobOutcome | undefined> {
+    return Promise.resolve(undefined);
   }
 
   /** See {@link abandonJob}. */

@@ -1,5 +1,5 @@
 /** Maximum number of jobs that one client submits at once. More would only wait in the node, where they need memory and can time out. */
-const launchesMax = 32;
+const launchesMax = 128;
 
 /** Lets the submissions of a burst wait in the client, in their order. There, an abort still prevents the job. */
 export class LaunchQueue {

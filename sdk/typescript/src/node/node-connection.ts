@@ -1,10 +1,11 @@
 import type { HttpInit, Reply } from '@das/api-client';
 import { type Credentials, LocalNodes, askDas, runDas } from '@das/cluster-home';
+import type { JobOutcome, JobView } from '@das/contracts';
 import { type Cancel, getErrorMessage } from '@das/kernel';
-import { SystemClock, readEnvironment, requestHttp } from '@das/platform/basics';
+import { SystemClock, readEnvironment, requestHttp, unlessAborted } from '@das/platform/basics';
 import { Connection, type HoldPurpose } from '../connection.js';
 import { WorkspaceError } from '../errors.js';
-import type { Launch, StartedJob } from '../launcher.js';
+import type { JobRequest, Launch, StartedJob } from '../launcher.js';
 import type { OpenPool } from '../pool/caller.js';
 import type { Envelope } from '../pool/job-format.js';
 import { openValue } from '../pool/job-values.js';
@@ -12,6 +13,7 @@ import { loadObject } from '../pool/objects.js';
 import type { PoolSource } from '../pool/worker-script.js';
 import type { ConnectOptions, PoolOptions } from '../types.js';
 import { type Env, findCluster, mayStartCluster } from './discovery.js';
+import { JobBatches } from './job-batches.js';
 import { KeepAlive } from './keep-alive.js';
 import { NodeLauncher } from './node-launcher.js';
 import { OpenPools } from './open-pools.js';
@@ -42,6 +44,7 @@ class NodeConnection extends Connection {
   readonly #localNodes: LocalNodes | undefined;
   readonly #launcher: NodeLauncher;
   readonly #pools: OpenPools;
+  readonly #batches = new JobBatches(this);
 
   /** `env` has the environment variables with which `das` finds this cluster. */
   constructor(
@@ -75,6 +78,24 @@ class NodeConnection extends Connection {
     return this.#launcher.launch(launch, readProcessContext(), signal);
   }
 
+  /** The jobs of a pool that have their items inline share requests. */
+  protected override sendSubmission(request: JobRequest, signal: AbortSignal): Promise<JobView> {
+    const sendAlone = (): Promise<JobView> => super.sendSubmission(request, signal);
+    const { body, key: idempotencyKey, headers } = request;
+    const { shareWorkers, code, input } = body as {
+      shareWorkers?: true;
+      code?: Partial<Record<'bundle' | 'text', string>>;
+      input?: object;
+    };
+    if (!shareWorkers || !(input && 'items' in input)) return sendAlone();
+    const line = JSON.stringify({ ...body, idempotencyKey, traceparent: headers?.['traceparent'] });
+    return this.#batches.submit({ code: code?.bundle ?? code?.text, line, signal, sendAlone });
+  }
+
+  override waitBriefly(job: string, signal: AbortSignal): Promise<JobOutcome | undefined> {
+    return unlessAborted(signal, this.#batches.wait(job), () => signal.reason as Error);
+  }
+
   override openPool(source: PoolSource | URL | string, options: PoolOptions): OpenPool {
     return this.#pools.open(source, options);
   }
@@ -99,6 +120,7 @@ class NodeConnection extends Connection {
   override async close(): Promise<void> {
     const release = this.hold('clean-up');
     await Promise.all([this.#pools.close(), super.close()]);
+    this.#batches.close();
     await this.#launcher.close();
     this.#localNodes?.close();
     release();

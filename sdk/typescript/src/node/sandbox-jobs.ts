@@ -5,12 +5,14 @@ import type { Connection } from '../connection.js';
 import { type GeneratedScript, type Launch, isGenerated, isText } from '../launcher.js';
 import { assembleSubmission, createSubmission } from '../submission.js';
 import { type Packing, packCode } from './pack-code.js';
-import { readSurroundings, selectVariables } from './process-context.js';
+import { type ProcessContext, readSurroundings, selectVariables } from './process-context.js';
 import { SandboxCode } from './sandbox-code.js';
 
 /** Submits the sandbox jobs of one client, and keeps the code of its pools. */
 export class SandboxJobs {
   readonly #kept = new Map<GeneratedScript, SandboxCode>();
+  /** The jobs of a pool share their context. */
+  readonly #surroundings = new WeakMap<ProcessContext, object>();
 
   constructor(private readonly connection: Connection) {}
 
@@ -27,7 +29,9 @@ export class SandboxJobs {
     const { sandbox: _, include = [], env, ...others } = given;
     const { processContext } = packing;
     const values = env && { env: selectVariables(env, processContext).values };
-    const options = { ...readSurroundings(given, processContext), ...others, ...values };
+    const surroundings = this.#surroundings.get(processContext) ?? readSurroundings(given, processContext);
+    this.#surroundings.set(processContext, surroundings);
+    const options = { ...surroundings, ...others, ...values };
     // A text can come from a stranger, so its imports select no file of this machine.
     if (isText(code) && include.length > 0)
       throw new TypeError('a text in a sandbox takes its files from its field `files`, not from `include`');
