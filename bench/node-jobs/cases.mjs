@@ -1,24 +1,10 @@
-// `node cases.mjs RUNS PRODUCT,… CASE…` prints one line of JSON for each case, with the times of the products. Every result is checked.
+// The cases of bench/node-jobs.mjs. Every result is checked.
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { listRows, measureCases, measureMs, submit } from './measure.mjs';
 import { products } from './products.mjs';
 
-/** A product that needs longer for one run of a case hangs (ms). */
-const runMsMax = 180_000;
-
-const listRows = (length, ms) => Array.from({ length }, (_, n) => ({ n, ms }));
 const call = async (product, row) => assert.equal(await product.call(row), row.n + 1);
-const submit = async (product, rows) =>
-  assert.deepEqual(
-    await product.submit(rows),
-    rows.map(({ n }) => n + 1),
-  );
-
-async function measureMs(work) {
-  const startedAt = performance.now();
-  await work();
-  return performance.now() - startedAt;
-}
 
 /** Each case resolves with its time (ms). */
 const cases = {
@@ -45,32 +31,7 @@ const cases = {
   },
 };
 
-async function runUnlessHung(productName, work) {
-  const timer = setTimeout(() => assert.fail(`${productName} has not finished after ${runMsMax} ms`), runMsMax);
-  return work().finally(() => clearTimeout(timer));
-}
-
-/** Rows of this length make sure that both workers have started. */
-async function openWarm(productName) {
-  const product = await products[productName]();
+// Rows of this length make sure that both workers have started.
+await measureCases(cases, products, async (product) => {
   for (let round = 0; round < 2; round++) await submit(product, listRows(4, 300));
-  return product;
-}
-
-/** The products take turns, so that a slow minute of the machine affects all of them. */
-async function measure(name, productNames, runs) {
-  const open = new Map();
-  for (const one of productNames) open.set(one, await runUnlessHung(one, () => openWarm(one)));
-  const seconds = Object.fromEntries(productNames.map((one) => [one, []]));
-  for (let run = 0; run < runs; run++)
-    for (const [one, product] of open) {
-      const ms = await runUnlessHung(one, () => cases[name](product));
-      seconds[one].push(Math.round(ms * 10) / 10_000);
-    }
-  for (const product of open.values()) await product.close();
-  return seconds;
-}
-
-const [runs, productNames, ...names] = process.argv.slice(2);
-for (const name of names)
-  console.log(JSON.stringify({ name, seconds: await measure(name, productNames.split(','), Number(runs)) }));
+});
