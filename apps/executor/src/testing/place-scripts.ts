@@ -8,6 +8,7 @@ const actions = {
   wait: () => gate.promise,
   open: () => gate.resolve(),
   hang: () => new Promise(() => {}),
+  linger: () => void gate.promise.then(() => console.log('late')),
   fail: () => { throw new Error('broken'); },
   crash: () => process.kill(process.pid, 'SIGKILL'),
   block: () => { for (;;); },
@@ -27,12 +28,18 @@ const createPython = (isAsync: boolean): string => `
 import asyncio, os, threading, das
 gate = ${isAsync ? 'asyncio' : 'threading'}.Event()
 worker = os.urandom(8).hex()
+lingering = []
+async def linger():
+    await gate.wait()
+    print('late')
 def store():
     print(open(das.object(das.put(das.job.encode()))).read())
 ${isAsync ? 'async ' : ''}def map(action):
     print('begin', das.job)
     if action == 'wait': ${isAsync ? 'await ' : ''}gate.wait()
     if action == 'open': gate.set()
+    ${isAsync ? "if action == 'open': await asyncio.gather(*lingering)" : ''}
+    if action == 'linger': lingering.append(asyncio.create_task(linger()))
     if action == 'hang': ${isAsync ? 'await ' : ''}type(gate)().wait()
     if action == 'fail': raise ValueError('broken')
     if action == 'crash': os.kill(os.getpid(), 9)

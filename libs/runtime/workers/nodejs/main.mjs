@@ -177,8 +177,8 @@ class NodeWorker {
 
 /** The entry point. */
 export async function start() {
+  replacePrints();
   const state = new State();
-  replacePrints(state);
   process.on('SIGTERM', () => state.cancel());
   const channel = new Channel();
   state.locks = new Locks(channel, () => state.beginEffects());

@@ -10,6 +10,8 @@ import { Missing } from './script.mjs';
 
 /** The item to which the running code belongs. */
 const current = new AsyncLocalStorage();
+/** Also finds an item whose code outlasts it, while the worker runs an ordinary part. */
+export const findPlacedItem = () => current.getStore();
 /** A larger outcome is sent at once, because a record would only copy it (bytes). */
 const recordBytesMax = 64 * 1024;
 /** Maximum size of the printed text in one frame (bytes). */

@@ -4,12 +4,12 @@
  */
 import { Writable } from 'node:stream';
 import { writeAll } from './channel.mjs';
+import { findPlacedItem } from './places.mjs';
 
 class Prints extends Writable {
-  constructor(fd, state) {
+  constructor(fd) {
     super({ decodeStrings: true });
     this.fd = fd;
-    this.state = state;
   }
 
   /** Text that waits in a corked stream would go to the log of the item that uncorks it. */
@@ -17,7 +17,7 @@ class Prints extends Writable {
 
   _write(chunk, _encoding, done) {
     try {
-      const item = this.state.places?.findActive();
+      const item = findPlacedItem();
       if (item === undefined) writeAll(this.fd, [chunk]);
       else item.print(this.fd, chunk);
     } catch {
@@ -35,10 +35,10 @@ class Prints extends Writable {
   }
 }
 
-export function replacePrints(state) {
+export function replacePrints() {
   for (const [name, fd] of Object.entries({ stdout: 1, stderr: 2 }))
     Object.defineProperty(process, name, {
-      value: new Prints(fd, state),
+      value: new Prints(fd),
       configurable: true,
       enumerable: true,
       writable: true,

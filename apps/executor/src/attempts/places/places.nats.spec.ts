@@ -122,6 +122,19 @@ describe('on one slot', () => {
     });
   });
 
+  it.each(['javascript', 'coroutines'] as const)(
+    'keeps the late output of an item out of the log of the next ordinary part, in %s',
+    async (kind) => {
+      bench.use(placeScripts[kind]);
+      const { worker } = await bench.run('linger');
+      bench.nodeLog.seen.length = 0;
+      const ordinary = await bench.assign('open', {}, { place: undefined });
+      expect(await bench.waitForResult(ordinary)).toMatchObject({ worker });
+      expect(await readLog(ordinary)).toEqual([`begin ${ordinary}`, `end ${ordinary}`]);
+      await bench.nodeLog.first((line) => line.includes('late'));
+    },
+  );
+
   it('fails an item that cannot end after an uncaught error', async () => {
     bench.use(placeScripts.javascript);
     const { failures } = await bench.waitForCommit(await bench.assign('uncaught'));

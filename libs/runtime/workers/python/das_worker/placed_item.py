@@ -101,23 +101,17 @@ def find_placed() -> PlacedItem | None:
     return item if isinstance(item, PlacedItem) else None
 
 
-def route_prints() -> Callable[[], None]:
-    """Sends what an item prints to its own log, until the returned function is called. The streams stay the same objects,
-    because the handlers of `logging` keep them."""
-    streams = [(fd, stream) for fd, stream in ((1, sys.__stdout__), (2, sys.__stderr__)) if stream]
-    for fd, stream in streams:
-        route(fd, stream, lambda text: str.encode(text, errors='backslashreplace'))
-        route(fd, stream.buffer, bytes)
-
-    def restore() -> None:
-        for _, stream in streams:
-            for one in (stream, stream.buffer):
-                vars(one).pop('write', None)
-
-    return restore
+def route_prints(is_open: bool) -> None:
+    """Sends what an item prints to its own log. The streams stay the same objects, because the handlers of `logging` keep
+    them. `is_open` is False during an ordinary part, whose log must not get the late output of an item either."""
+    for fd, stream in ((1, sys.__stdout__), (2, sys.__stderr__)):
+        if stream:
+            route(fd, stream, lambda text: str.encode(text, errors='backslashreplace'), is_open)
+            route(fd, stream.buffer, bytes, is_open)
 
 
-def route(fd: int, stream: Any, to_bytes: Callable[[Any], bytes]) -> None:
+def route(fd: int, stream: Any, to_bytes: Callable[[Any], bytes], is_open: bool) -> None:
+    vars(stream).pop('write', None)
     write_unowned = stream.write
 
     def write(data: Any) -> int:
@@ -126,8 +120,9 @@ def route(fd: int, stream: Any, to_bytes: Callable[[Any], bytes]) -> None:
             item.write(fd, to_bytes(data))
             return len(data)
         size = write_unowned(data)
-        # Text that waits in the stream would go to the log of the item that flushes it.
-        stream.flush()
+        if is_open:
+            # Text that waits in the stream would go to the log of the item that flushes it.
+            stream.flush()
         return size
 
     stream.write = write

@@ -72,7 +72,7 @@ class Places:
         self._tick_s = choose_tick_s({})
         self._checked_at = monotonic()
         self._woken = self._loop.create_future()
-        self._restore_prints = route_prints()
+        route_prints(is_open=True)
         state.find_placed, state.list_running = find_placed, self._list_blocking
         state.locks.find = lambda: item.locks if (item := find_placed()) else state.locks
         state.on_progress = self._record_progress
@@ -80,7 +80,7 @@ class Places:
 
     def close(self) -> None:
         state = self._state
-        self._restore_prints()
+        route_prints(is_open=False)
         del state.find_placed, state.list_running, state.locks.find
         state.on_progress = None
 
