@@ -1,4 +1,4 @@
-import { limits } from '@das/contracts';
+import { limits, workspaceKeyHeader } from '@das/contracts';
 import { natsServer } from '@das/testing';
 import { readInput } from '../testing/fake-store.js';
 import { asText, testApi } from '../testing/test-api.js';
@@ -60,6 +60,20 @@ describe('batches of jobs', () => {
   it.each([0, limits.batchJobsMax + 1])('refuses %d lines, and creates no job', async (count) => {
     const before = api.store.jobs.size;
     expect(await post('', `${toLine(1)}\n`.repeat(count))).toMatchObject([{ code: 'REQUEST_INVALID', status: 400 }]);
+    expect(api.store.jobs.size).toBe(before);
+  });
+
+  it.each([
+    ['Idempotency-Key', 'all'],
+    [workspaceKeyHeader, 'a'.repeat(64)],
+  ])('refuses the header %s instead of ignoring it', async (field, value) => {
+    const before = api.store.jobs.size;
+    const response = await api.rest
+      .post('/v1/job-batches')
+      .set(field, value)
+      .type('application/x-ndjson')
+      .send(toLine(1));
+    expect(response.body).toMatchObject({ code: 'REQUEST_INVALID', status: 400, field });
     expect(api.store.jobs.size).toBe(before);
   });
 

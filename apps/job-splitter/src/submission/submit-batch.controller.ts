@@ -1,6 +1,14 @@
 import { isUtf8 } from 'node:buffer';
 import { Controller, Inject, Res } from '@nestjs/common';
-import { Fault, type RequestOf, type Submitted, api, createFieldFault, limits } from '@das/contracts';
+import {
+  Fault,
+  type RequestOf,
+  type Submitted,
+  api,
+  createFieldFault,
+  limits,
+  workspaceKeyHeader,
+} from '@das/contracts';
 import type { Clock, JobId } from '@das/kernel';
 import { CLOCK } from '@das/platform';
 import type { Request, Response } from 'express';
@@ -16,6 +24,12 @@ import { SubmitterService } from './submitter.service.js';
 
 const fewerJobs = { hint: 'send fewer jobs in one request; this request has created no job' };
 
+/** The headers of `POST /v1/jobs` that describe one job, each with what to do instead. */
+const jobHeaderHints = {
+  'Idempotency-Key': 'give each line its own key, in the field idempotencyKey',
+  [workspaceKeyHeader]: 'submit each workspace job with POST /v1/jobs',
+};
+
 /** Creates many jobs with one request. They pass each step at the same time, so they share the lookups and the transaction. */
 @Controller()
 export class SubmitBatchController {
@@ -29,6 +43,7 @@ export class SubmitBatchController {
   @Serves(api.submitJobs)
   async submit({ waitMs }: RequestOf<typeof api.submitJobs>, @Res() response: Response): Promise<void> {
     const request = response.req;
+    refuseJobHeaders(request);
     const lines = splitBody(await readBytes(request, this.clock, jsonBodyBytesMax, fewerJobs));
     await sendLines(response, this.submitAll(lines, waitMs, request), {});
   }
@@ -54,6 +69,13 @@ export class SubmitBatchController {
       return { problem: this.problems.describe(thrown, request) };
     }
   }
+}
+
+/** If such a header were ignored, a repeated request would double its jobs, or they would run in a sandbox. @throws Fault REQUEST_INVALID. */
+function refuseJobHeaders(request: Request): void {
+  for (const [field, hint] of Object.entries(jobHeaderHints))
+    if (request.get(field) !== undefined)
+      throw new Fault('REQUEST_INVALID', `the header ${field} applies only to a single job`, { field, hint });
 }
 
 /** Returns the lines that are not empty. @throws Fault REQUEST_INVALID. */
