@@ -1,5 +1,4 @@
 import { type Announcement, parseSender, parseValid } from '@das/contracts';
-import type { Cancel } from '@das/kernel';
 import { context } from '@opentelemetry/api';
 import { decodeBody } from '../codec.js';
 import { SenderSequences } from '../core/sender-sequences.js';
@@ -64,27 +63,7 @@ export class PendingAnnouncements {
   }
 }
 
-type Listener<Body> = (body: Body, context: CallContext) => void;
-
-/** Passes the entries of batches to the listeners of their keys. One subscription for each kind serves all of them, and stays open. */
-export class BatchListeners {
-  readonly #kinds = new Map<string, Map<string, Set<Listener<never>>>>();
-
-  constructor(private readonly subscribe: <Body>(announcement: Announcement<Body>, listener: Listener<Body>) => void) {}
-
-  add<Body>(announcement: Announcement<Body>, key: string, listener: Listener<Body>): Cancel {
-    const byKey = this.#kinds.getOrInsertComputed(announcement.name, () => {
-      const created = new Map<string, Set<Listener<never>>>();
-      this.subscribe(announcement, (body, context) =>
-        created.get(announcement.getKey!(body))?.forEach((one) => one(body as never, context)),
-      );
-      return created;
-    });
-    const own: Listener<Body> = (body, context) => listener(body, context);
-    const listeners = byKey.getOrInsertComputed(key, () => new Set()).add(own);
-    return () => void (listeners.delete(own) && listeners.size === 0 && byKey.delete(key));
-  }
-}
+export type Listener<Body> = (body: Body, context: CallContext) => void;
 
 /** Creates the handler of one subscription. It drops duplicates and invalid announcements, reports gaps and keeps the order. */
 export function createSubscriber<Body>(

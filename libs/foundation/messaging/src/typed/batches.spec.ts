@@ -106,6 +106,18 @@ describe('batched announcements', () => {
     expect(sent).toHaveLength(2);
   });
 
+  it('need a subscription only while a key has a listener', async () => {
+    const { receiver } = createBuses();
+    const subscribe = jest.spyOn(receiver, 'subscribe');
+    const count = () => subscribe.mock.calls.filter(([, , filter]) => filter?.key === 'batch').length;
+    const cancels = ['a', 'b'].map((key) => listen(receiver, ended, () => undefined, { key }));
+    expect(count()).toBe(1);
+    for (const cancel of cancels) cancel();
+    await flushPromises();
+    listen(receiver, ended, () => undefined, { key: 'c' });
+    expect(count()).toBe(2);
+  });
+
   it('leave as an ordinary message if one is alone', async () => {
     const { sent, sender } = createBuses();
     sender.publish(ended, { job: 'a' }, { isBatched });

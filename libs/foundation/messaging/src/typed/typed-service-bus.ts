@@ -24,7 +24,8 @@ import type {
   ServiceBus,
 } from '../ports/service-bus.js';
 import { toFault } from '../rpc.js';
-import { BatchListeners, Numbering, PendingAnnouncements, batchKey, createSubscriber } from './announcements.js';
+import { Numbering, PendingAnnouncements, batchKey, createSubscriber } from './announcements.js';
+import { BatchListeners } from './batch-listeners.js';
 import { acceptNestPackets } from './nest-packets.js';
 import { type OperationHandler, createRequestHandler } from './request-handler.js';
 import { RequestBatches } from './request-batches.js';
@@ -137,7 +138,9 @@ export class TypedServiceBus implements ServiceBus {
     const subscriber = createSubscriber(announcement, listener, this.#log, this.#invalid, checkSender);
     const isForBatches = key !== undefined && key !== batchKey && this.role !== 'worker';
     const leaveBatches = isForBatches ? this.#batchListeners.add(announcement, key, listener) : undefined;
-    const cancel = await this.#subscribe(announcement, insertKey(announcement.subject, key), { from }, subscriber);
+    const subscribed = this.#subscribe(announcement, insertKey(announcement.subject, key), { from }, subscriber);
+    subscribed.catch(() => leaveBatches?.());
+    const cancel = await subscribed;
     return () => (leaveBatches?.(), cancel());
   }
 
