@@ -15,13 +15,18 @@ const das = join(repository, 'das');
 export function withClientFolder(name, packages, use) {
   return withFolder(async (cwd, signal) => {
     const place = { cwd, signal, env: await prepareFolder(name, packages, { cwd, signal }) };
-    try {
-      await run([das, 'up', '--detach', '--nodes', '1', '--slots', '2'], place);
-      return await use(place);
-    } finally {
-      await run([das, 'down'], { ...place, signal: new AbortController().signal });
-    }
+    return withLocalCluster(place, 1, use);
   });
+}
+
+/** Calls `use` while a cluster runs in the home of `place`. Each node has two slots. */
+export async function withLocalCluster(place, nodes, use) {
+  try {
+    await run([das, 'up', '--detach', '--nodes', String(nodes), '--slots', '2'], place);
+    return await use(place);
+  } finally {
+    await run([das, 'down'], { ...place, signal: new AbortController().signal });
+  }
 }
 
 /** Returns the environment for the programs in the folder. */

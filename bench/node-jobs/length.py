@@ -1,0 +1,2 @@
+def map(item: str) -> int:
+    return len(item)
