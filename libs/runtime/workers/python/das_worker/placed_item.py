@@ -102,8 +102,8 @@ def find_placed() -> PlacedItem | None:
 
 
 def route_prints(is_open: bool) -> None:
-    """Sends what an item prints to its own log. The streams stay the same objects, because the handlers of `logging` keep
-    them. `is_open` is False during an ordinary part, whose log must not get the late output of an item either."""
+    """Sends what an item prints to its own log. The streams stay the same objects, because the handlers of `logging`
+    keep them. `is_open` is False during an ordinary part, whose log must not get the late output of an item."""
     for fd, stream in ((1, sys.__stdout__), (2, sys.__stderr__)):
         if stream:
             route(fd, stream, lambda text: str.encode(text, errors='backslashreplace'), is_open)
