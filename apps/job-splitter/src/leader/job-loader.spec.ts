@@ -51,7 +51,8 @@ describe('reading jobs for a new leader', () => {
       body: after === record.spec.job ? { jobs: [good], more: false } : first,
     });
     const loader = new JobLoader({ request } as unknown as ServiceBus);
-    expect(await loader.readJobs()).toEqual([good]);
+    expect(await loader.readJobs()).toEqual({ jobs: [], next: record.spec.job });
+    expect(await loader.readJobs(record.spec.job)).toEqual({ jobs: [good], next: undefined });
     expect(await loader.readJob(record.spec.job)).toBeUndefined();
     expect(loader.listSkipped()).toMatchObject([{ job: record.spec.job, waiting: { code: 'leader' } }]);
   });

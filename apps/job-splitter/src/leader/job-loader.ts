@@ -39,6 +39,8 @@ export class JobLoader {
   /** Cached size of the stored input by job, to calculate the mean size of an item. Later reads only add the sizes of new blocks. */
   readonly #sizes = new Map<JobId, StoredSize>();
   readonly #unreadable = new Set<JobId>();
+  /** The cached jobs that no page of the current poll has listed. */
+  #unlisted = new Set<JobId>();
 
   constructor(private readonly bus: ServiceBus) {}
 
@@ -53,17 +55,20 @@ export class JobLoader {
     return jobs.filter(isReadable);
   }
 
-  /** Returns all readable jobs that have not ended. */
-  async readJobs(): Promise<LoadedJob[]> {
-    const jobs: LoadedJob[] = [];
-    for (let page = 0; page < pagesMax; page += 1) {
-      const after = jobs.at(-1)?.record.spec.job;
-      const { body } = await this.bus.request(loadJobs, { ...known, ...(after !== undefined && { after }) });
-      jobs.push(...body.jobs);
-      if (!body.more || body.jobs.length === 0) break;
+  /** Returns a page of the readable jobs that have not ended, and the position of the next page. The last page removes outdated caches. */
+  async readJobs(after?: JobId): Promise<{ jobs: LoadedJob[]; next: JobId | undefined }> {
+    const { body } = await this.bus.request(loadJobs, { ...known, ...(after !== undefined && { after }) });
+    if (after === undefined) this.#unlisted = new Set([...this.#sizes.keys(), ...this.#unreadable]);
+    for (const { record } of body.jobs) {
+      this.#unlisted.delete(record.spec.job);
+      this.#unreadable.delete(record.spec.job);
     }
-    this.#unreadable.clear();
-    return this.#selectReadable(jobs);
+    const next = body.more ? body.jobs.at(-1)?.record.spec.job : undefined;
+    for (const job of next === undefined ? this.#unlisted : []) {
+      this.#sizes.delete(job);
+      this.#unreadable.delete(job);
+    }
+    return { jobs: this.#selectReadable(body.jobs), next };
   }
 
   async readJob(job: JobId): Promise<LoadedJob | undefined> {
@@ -118,10 +123,5 @@ export class JobLoader {
     if (cut >= items) return 0;
     const { blocks } = (await this.bus.request(listBlocks, { job, generation, after: cut - 1 })).body;
     return Math.max(0, ...blocks.map(({ from, to, bytes }) => bytes / (to - from)));
-  }
-
-  /** Deletes the cached sizes of all jobs that are not in `jobs`. */
-  keepOnly(jobs: ReadonlySet<JobId>): void {
-    for (const job of this.#sizes.keys()) if (!jobs.has(job)) this.#sizes.delete(job);
   }
 }

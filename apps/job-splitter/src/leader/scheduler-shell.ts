@@ -227,11 +227,9 @@ export class SchedulerShell {
     }
   }
 
-  async #readJobs({ epoch }: Of<'readJobs'>): Promise<void> {
+  async #readJobs({ epoch, after }: Of<'readJobs'>): Promise<void> {
     try {
-      const jobs = await this.#loader.readJobs();
-      this.#loader.keepOnly(new Set(jobs.map(({ record }) => record.spec.job)));
-      this.handle({ kind: 'jobsRead', epoch, jobs });
+      this.handle({ kind: 'jobsRead', epoch, ...(await this.#loader.readJobs(after)) });
     } catch (error) {
       this.context.log.warn({ error: getErrorMessage(error) }, 'leader: the jobs could not be read; retrying');
       this.handle({ kind: 'jobsRead', epoch, jobs: undefined });

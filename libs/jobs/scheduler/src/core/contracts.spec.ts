@@ -102,10 +102,11 @@ class CheckedScheduler {
     const {
       jobs,
       ready,
+      backlog: { held },
       dirtyJobs: { changed },
     } = this.state.assigner;
     return [...jobs.keys()].flatMap((id) =>
-      changed.has(id) || ready.has(id) === hasWork(jobs.get(id)!, this.now) ? [] : [id as string],
+      changed.has(id) || (ready.has(id) || held.has(id)) === hasWork(jobs.get(id)!, this.now) ? [] : [id as string],
     );
   }
 }

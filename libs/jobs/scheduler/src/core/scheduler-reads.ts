@@ -10,15 +10,17 @@ import {
   polledMax,
 } from './scheduler-types.js';
 
-/* Reads jobs from the store. A poll reads all unfinished jobs. Single jobs are read when their state is uncertain. */
+/* Reads jobs from the store. A poll reads all unfinished jobs, and handles each page before it requests the next. So a new leader starts
+ * work after the first page, and a long poll does not block the process. Single jobs are read when their state is uncertain. */
 
 /** The polls read about this many jobs in each `pollMs`. So with a long backlog, they become rarer instead of taking all the time. */
 const polledJobsPerTick = 250;
 
-/** Counts an event `poll`, and returns whether it should start one. */
+/** Counts an event `poll`, and returns whether it should start one. An interrupted first poll is repeated at once. */
 export function isPollDue(scheduler: SchedulerState): boolean {
   scheduler.pollTicks += 1;
-  if (scheduler.pollTicks * polledJobsPerTick < scheduler.assigner.jobs.size) return false;
+  const { allLoaded, size } = scheduler.assigner.jobs;
+  if (allLoaded && scheduler.pollTicks * polledJobsPerTick < size) return false;
   scheduler.pollTicks = 0;
   return true;
 }
@@ -27,17 +29,17 @@ export function isPollDue(scheduler: SchedulerState): boolean {
 export function startPoll(scheduler: SchedulerState): SchedulerEffect[] {
   if (scheduler.polling !== undefined || scheduler.isResting) return [];
   scheduler.polling = [];
+  scheduler.pages = { listed: new Set(), after: undefined };
   return [{ kind: 'readJobs', epoch: scheduler.epoch }];
 }
 
 /**
- * Continues a poll with the list of unfinished jobs. A known job that is not in the list has ended or was deleted, so it is read
+ * Continues a poll with a page of unfinished jobs. A known job that is on no page has ended or was deleted, so it is read
  * separately.
  */
 export function onJobsRead(
   scheduler: SchedulerState,
-  epoch: number,
-  jobs: readonly LoadedJob[] | undefined,
+  { epoch, jobs, next }: Extract<SchedulerEvent, { kind: 'jobsRead' }>,
 ): SchedulerEffect[] {
   if (epoch !== scheduler.epoch || scheduler.polling === undefined) return [];
   if (jobs === undefined) {
@@ -45,8 +47,12 @@ export function onJobsRead(
     scheduler.polling = undefined;
     return [];
   }
-  const listed = new Set(jobs.map(({ record }) => record.spec.job));
-  scheduler.polling = [...jobs, ...[...scheduler.assigner.jobs.keys()].filter((job) => !listed.has(job))];
+  const { pages } = scheduler;
+  for (const { record } of jobs) pages.listed.add(record.spec.job);
+  pages.after = next;
+  const unlisted =
+    next === undefined ? [...scheduler.assigner.jobs.keys()].filter((job) => !pages.listed.has(job)) : [];
+  scheduler.polling = [...jobs, ...unlisted];
   return continuePoll(scheduler);
 }
 
@@ -61,6 +67,9 @@ function continuePoll(scheduler: SchedulerState): SchedulerEffect[] {
         : processLoadedJob(scheduler, next, true);
     if (effects.length > 0) return effects;
   }
+  const { after, listed } = scheduler.pages;
+  if (after !== undefined) return [{ kind: 'readJobs', epoch, after }];
+  listed.clear();
   scheduler.polling = undefined;
   scheduler.queue.push({ kind: 'allLoaded' });
   return [];

@@ -41,8 +41,10 @@ export interface SchedulerState {
   saving:
     | { readonly writeSeq: number; readonly since: number; readonly planned: Plan; readonly rest: readonly Plan[] }
     | undefined;
-  /** Jobs that the current poll must still read. They are read one at a time. */
+  /** Jobs of the current page that the poll must still read. They are read one at a time. */
   polling: Array<LoadedJob | JobId> | undefined;
+  /** The jobs that the pages of the current poll have listed, and the position of its next page, if there is one. */
+  pages: { readonly listed: Set<JobId>; after: JobId | undefined };
   /** True while the current poll is paused because too many events are waiting in `queue`. */
   isPollPaused: boolean;
   /** Number of events `poll` since the last one that was due. */
@@ -111,7 +113,13 @@ export type SchedulerEvent =
       readonly reply: AdvanceReply | undefined;
       readonly refusal?: Failure | undefined;
     }
-  | { readonly kind: 'jobsRead'; readonly epoch: number; readonly jobs: readonly LoadedJob[] | undefined }
+  /** A page of the unfinished jobs. `next` is the position of the next page, if there is one. */
+  | {
+      readonly kind: 'jobsRead';
+      readonly epoch: number;
+      readonly jobs: readonly LoadedJob[] | undefined;
+      readonly next?: JobId | undefined;
+    }
   /** `found` is undefined if the job does not exist. */
   | { readonly kind: 'jobRead'; readonly read: JobRead; readonly found: LoadedJob | undefined }
   | {
@@ -149,7 +157,7 @@ export type SchedulerEffect =
   /** Stops attempts. If the request is lost, the node continues to report the attempts, and the request is sent again. */
   | { readonly kind: 'stop'; readonly node: NodeId; readonly request: RequestOf<typeof stopAttempts> }
   | { readonly kind: 'advance'; readonly epoch: number; readonly request: RequestOf<typeof advanceJob> }
-  | { readonly kind: 'readJobs'; readonly epoch: number }
+  | { readonly kind: 'readJobs'; readonly epoch: number; readonly after?: JobId }
   | { readonly kind: 'readJob'; readonly read: JobRead }
   | { readonly kind: 'readParts'; readonly read: PartsRead }
   /** Sends `loadParts`, and passes the result as the event `rangeRead`. */

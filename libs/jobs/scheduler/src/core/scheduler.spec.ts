@@ -311,6 +311,7 @@ describe('a poll', () => {
   it('becomes rarer with a long backlog', () => {
     for (let index = 0; index < 600; index += 1)
       stepScheduler(harness.scheduler, { kind: 'jobCreated', record: createJobRecord(`j${index}`, 1) }, harness.now);
+    harness.do({ kind: 'allLoaded' });
     expect([1, 2, 3].map(() => kinds(harness.do({ kind: 'poll' })))).toEqual([[], [], ['readJobs']]);
   });
 

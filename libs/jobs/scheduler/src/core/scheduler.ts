@@ -43,6 +43,7 @@ export function createScheduler(
     queuedLosses: new Set<NodeId>(),
     saving: undefined,
     polling: undefined,
+    pages: { listed: new Set<JobId>(), after: undefined },
     isPollPaused: false,
     pollTicks: 0,
     loading: new Map<JobId, boolean>(),
@@ -86,7 +87,7 @@ function applyEvent(scheduler: SchedulerState, event: SchedulerEvent, now: numbe
     case 'advanceReplied':
       return onAdvanceReply(scheduler, event);
     case 'jobsRead':
-      return onJobsRead(scheduler, event.epoch, event.jobs);
+      return onJobsRead(scheduler, event);
     case 'jobRead':
       return onJobRead(scheduler, event.read, event.found);
     case 'partsRead':

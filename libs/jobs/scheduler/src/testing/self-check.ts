@@ -29,6 +29,16 @@ export function listInconsistencies(
       jobs.reduce((sum, { attempts }) => sum + attempts.extras, 0),
       [...state.nodes.values()].reduce((sum, { extras }) => sum + extras.size, 0),
     ],
+    [
+      'active jobs',
+      state.jobs.active.size,
+      jobs.filter((job) => state.jobs.active.get(job.record.spec.job) === job).length,
+    ],
+    [
+      'hidden jobs',
+      0,
+      [...state.jobs.keys()].filter((id) => !state.jobs.active.has(id) && !state.backlog.held.has(id)).length,
+    ],
     ...jobs.flatMap((job) => [...compareJob(state, job), ...(compareExtended?.(job) ?? [])]),
     ...compareNodes(state, live),
   ];

@@ -7,11 +7,11 @@ import { type WaitingContext, explainWaiting, createWaitingContext } from './con
 
 type ProgressEvent = Extract<JobEvent, { event: 'progress' }>;
 
-/** Returns a progress event for each job that changed since the last call. */
+/** Returns a progress event for each job that changed since the last call. A job in the backlog gets its first one when it leaves it. */
 export function collectProgress(state: AssignerState, at: EpochMs, now: number): ProgressEvent[] {
   const events: ProgressEvent[] = [];
   let context: WaitingContext | undefined;
-  for (const job of state.jobs.values()) {
+  for (const job of state.jobs.active.values()) {
     if (!job.progress.isDue) continue;
     context ??= createWaitingContext(state, now, at);
     const load = { running: job.attempts.count, slots: countUsableSlots(state, job) };

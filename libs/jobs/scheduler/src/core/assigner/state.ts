@@ -2,6 +2,7 @@ import { type Failure, type JobCounts, type JobRecord, isSandboxed } from '@das/
 import type { JobId } from '@das/kernel';
 import type { AssignerConfig } from './config.js';
 import type { MetricEvent } from './metric-events.js';
+import { Backlog } from './queues/backlog.js';
 import { GroupedQueue } from './queues/grouped-queue.js';
 import { PoolQueue } from './queues/pool-queue.js';
 import { DirtyJobs } from './tracker/dirty-jobs.js';
@@ -34,6 +35,8 @@ export class AssignerState {
   readonly dirtyJobs = new DirtyJobs();
   /** Jobs with a part that a node could run now, in the order in which they get slots. */
   readonly ready = new GroupedQueue<JobId>();
+  /** Unstarted jobs that enter `ready` when older jobs of their kind have started. */
+  readonly backlog = new Backlog();
   readonly pools = new PoolQueue();
   /** Stragglers and speculative attempts that heartbeats have listed since the last plan. */
   readonly watched = new Map<LiveAttempt, ItemProgress>();

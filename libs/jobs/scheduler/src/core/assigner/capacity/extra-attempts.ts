@@ -53,7 +53,7 @@ function mayStartExtra(state: AssignerState, job: TrackedJob, now: number): bool
 
 /** Returns whether a job waits for a slot and GPUs. It might never find both free if a pool could take the GPUs without a slot. */
 const hasGpuWaiter = ({ jobs, ready, pools }: AssignerState): boolean =>
-  [...jobs.values()].some(
+  [...jobs.active.values()].some(
     ({ record: { spec } }) => (spec.options.gpus ?? 0) > 0 && ready.has(spec.job) && !pools.isWaiting(spec),
   );
 

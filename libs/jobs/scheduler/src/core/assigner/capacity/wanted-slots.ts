@@ -9,10 +9,10 @@ const workPerSlotMs = 60_000;
 
 /** Returns the number of slots that all jobs use or wait for. It includes the slots in use, so an autoscaler keeps busy nodes. */
 export function countWantedSlots({ jobs }: AssignerState, waiting: readonly WaitingJob[]): number {
-  const blocked = new Set(waiting.filter((one) => lacksNodes(one.waiting)).map(({ job }) => job));
+  const blocked = waiting.filter((one) => lacksNodes(one.waiting)).flatMap(({ job }) => jobs.get(job) ?? []);
   let slots = 0;
-  for (const job of jobs.values())
-    slots += job.attempts.slots + (blocked.has(job.record.spec.job) ? countFurtherSlots(job) : 0);
+  for (const job of jobs.active.values()) slots += job.attempts.slots;
+  for (const job of blocked) slots += countFurtherSlots(job);
   return Math.ceil(slots);
 }
 

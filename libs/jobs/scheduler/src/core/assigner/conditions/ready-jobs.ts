@@ -1,8 +1,10 @@
+import { getOwner } from '@das/contracts';
 import type { JobId } from '@das/kernel';
 import { getAttemptsMax, needsJobSlots, updateWorkersPerSlot } from './usable-slots.js';
 import { canAssign, toPlacementKey } from '../fit/admission.js';
 import { findNextFitReview } from '../fit/verdict.js';
 import { isHalted, mustRetryFirst } from '../failed-items.js';
+import type { Unstarted } from '../queues/backlog.js';
 import { isPool } from '../queues/pool-queue.js';
 import type { AssignerState } from '../state.js';
 import type { TrackedJob } from '../tracker/tracked-job.js';
@@ -23,12 +25,44 @@ export function updateReady(state: AssignerState, job: TrackedJob, now: number):
   if (isPool(spec)) state.pools.set(spec, count === 0 ? isWaiting : findDisplaced(state, job) !== undefined);
   // An extra attempt counts like a slot, so a pool does not get its full share of the slots in addition.
   const demand = { priority, running: slots + extras, isWaiting, order: job.order };
-  state.ready.set(spec.job, toPlacementKey(state, job, now), demand, now, () => findLevel(state, job, now));
+  const key = toPlacementKey(state, job, now);
+  const released = state.backlog.set(spec.job, isWaiting ? describeUnstarted(job, key) : undefined);
+  if (state.backlog.held.has(spec.job)) {
+    state.jobs.active.delete(spec.job);
+    state.ready.delete(spec.job, now);
+  } else {
+    state.jobs.active.set(spec.job, job);
+    state.ready.set(spec.job, key, demand, now, () => findLevel(state, job, now));
+  }
+  release(state, released, now);
+}
+
+/** Returns undefined for a job that the backlog must not hold: it has started, or it has its own rules for getting a slot. */
+function describeUnstarted({ record, attempts, extension, order }: TrackedJob, key: string): Unstarted | undefined {
+  const { spec, cut } = record;
+  if (cut > 0 || attempts.count > 0 || extension !== undefined || isPool(spec)) return undefined;
+  const { priority } = spec.options;
+  return { kind: `${priority} ${getOwner(spec)} ${spec.workerKey ?? spec.code} ${key}`, priority, order };
+}
+
+/**
+ * Lets a job from the backlog compete, so that the current plan can start it. A job with unchecked changes is left to its review, because it
+ * may have to fail instead.
+ */
+function release(state: AssignerState, id: JobId | undefined, now: number): void {
+  const job = id === undefined ? undefined : state.jobs.get(id);
+  if (job === undefined) return;
+  const { job: name, options } = job.record.spec;
+  state.jobs.active.set(name, job);
+  if (state.dirtyJobs.changed.has(name) || job.deadline <= now) return state.dirtyJobs.add(name);
+  const demand = { priority: options.priority, running: 0, isWaiting: hasWork(job, now), order: job.order };
+  state.ready.set(name, toPlacementKey(state, job, now), demand, now, () => findLevel(state, job, now));
 }
 
 export function forgetReady(state: AssignerState, id: JobId, now: number): void {
   state.dirtyJobs.settle(id);
   state.ready.delete(id, now);
+  release(state, state.backlog.set(id, undefined), now);
 }
 
 /**

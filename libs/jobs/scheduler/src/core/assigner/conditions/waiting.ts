@@ -31,17 +31,28 @@ export interface WaitingContext {
 }
 
 export function createWaitingContext(state: AssignerState, now: number, epochMs: number): WaitingContext {
-  let priorities = 0;
-  for (const job of state.jobs.values())
+  let { priorities } = state.backlog;
+  for (const job of state.jobs.active.values())
     if (job.attempts.count > 0 || hasWork(job, now)) priorities += job.record.spec.options.priority;
   return { now, epochMs, priorities };
 }
 
-/** Returns all waiting jobs, each with the reason. */
+/** Yields the active jobs, and then as many jobs of the backlog as a list of reasons can contain. */
+function* listCandidates({ jobs, backlog }: AssignerState): Generator<TrackedJob> {
+  yield* jobs.active.values();
+  let rest = waitingJobsMax;
+  for (const id of backlog.held) {
+    if (rest-- === 0) return;
+    const job = jobs.get(id);
+    if (job !== undefined && !jobs.active.has(id)) yield job;
+  }
+}
+
+/** Returns the first waiting jobs, each with the reason. */
 export function listWaiting(state: AssignerState, now: number, epochMs: number): WaitingJob[] {
   const waiting: WaitingJob[] = [];
   const context = createWaitingContext(state, now, epochMs);
-  for (const job of state.jobs.values()) {
+  for (const job of listCandidates(state)) {
     if (waiting.length >= waitingJobsMax) break;
     const reason = explainWaiting(state, job, context);
     if (reason !== undefined) waiting.push({ job: job.record.spec.job, waiting: reason });

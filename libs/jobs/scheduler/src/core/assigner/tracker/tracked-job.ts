@@ -62,6 +62,8 @@ export class TrackedJob {
 export class JobTable extends Table<JobId, TrackedJob> {
   /** The jobs that an item of another job has submitted. */
   readonly nested = new Map<JobId, TrackedJob>();
+  /** The jobs that the backlog does not hold. Regular work visits only these. */
+  readonly active = new Map<JobId, TrackedJob>();
   /** All unfinished jobs are loaded. */
   allLoaded = false;
   #added = 0;
@@ -71,11 +73,13 @@ export class JobTable extends Table<JobId, TrackedJob> {
     const { job: id, options } = job.record.spec;
     job.order = this.get(id)?.order ?? this.#added++;
     this.rows.set(id, job);
+    this.active.set(id, job);
     if (options.origin?.parent !== undefined) this.nested.set(id, job);
   }
 
   remove(id: JobId): void {
     this.nested.delete(id);
+    this.active.delete(id);
     this.rows.delete(id);
   }
 }

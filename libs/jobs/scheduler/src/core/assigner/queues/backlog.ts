@@ -1,0 +1,63 @@
+import type { JobId } from '@das/kernel';
+import { RankedQueue } from './ranked-queue.js';
+
+/** Number of unstarted jobs of one kind that compete for slots. A job of another kind waits for at most this many of them. */
+export const competingMax = 32;
+
+/** What the backlog must know about a job that waits for its first attempt. */
+export interface Unstarted {
+  /** Jobs of the same kind differ only in their input, so they start in the order of their submission. */
+  readonly kind: string;
+  readonly priority: number;
+  readonly order: number;
+}
+
+interface Line {
+  readonly competing: Set<JobId>;
+  readonly held: RankedQueue<JobId>;
+}
+
+/**
+ * Holds back all but the first unstarted jobs of each kind. The fair queue gives each job its own share, so a new job would otherwise wait
+ * for all older ones. The regular reports of the leader also skip the held jobs, so their cost does not grow with the backlog.
+ */
+export class Backlog {
+  readonly #lines = new Map<string, Line>();
+  readonly #jobs = new Map<JobId, Unstarted>();
+  readonly #held = new Set<JobId>();
+  readonly held: ReadonlySet<JobId> = this.#held;
+  /** Sum of the priorities of the held jobs. */
+  priorities = 0;
+
+  /** Adds or updates a job, or removes it if `next` is undefined. Returns the held job that competes in its place, if any. */
+  set(job: JobId, next: Unstarted | undefined): JobId | undefined {
+    if (this.#jobs.get(job)?.kind === next?.kind) return undefined;
+    const released = this.#delete(job);
+    if (next !== undefined) this.#add(job, next);
+    return released;
+  }
+
+  #add(job: JobId, entry: Unstarted): void {
+    const line = this.#lines.get(entry.kind) ?? { competing: new Set(), held: new RankedQueue() };
+    this.#lines.set(entry.kind, line);
+    this.#jobs.set(job, entry);
+    if (line.competing.size < competingMax) return void line.competing.add(job);
+    line.held.set(job, entry.order, 0);
+    this.#held.add(job);
+    this.priorities += entry.priority;
+  }
+
+  #delete(job: JobId): JobId | undefined {
+    const entry = this.#jobs.get(job);
+    if (entry === undefined) return undefined;
+    this.#jobs.delete(job);
+    const line = this.#lines.get(entry.kind)!;
+    const released = line.competing.delete(job) ? line.held.peek() : undefined;
+    const leaving = released ?? job;
+    line.held.delete(leaving);
+    if (this.#held.delete(leaving)) this.priorities -= entry.priority;
+    if (released !== undefined) line.competing.add(released);
+    if (line.competing.size === 0) this.#lines.delete(entry.kind);
+    return released;
+  }
+}
