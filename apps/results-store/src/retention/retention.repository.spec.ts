@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { limits } from '@das/contracts';
 import type { JobId, PartId } from '@das/kernel';
 import { Scenario, createJobSpec, createLines, encodeText } from '@das/store-core/testing/contract';
+import { Database } from '../database/database.service.js';
 import { type TestStore, storeDatabasePerTest, testStore } from '../testing/test-store.js';
 
 const hourMs = 3_600_000;
@@ -350,6 +351,32 @@ describe('the retention of the store', () => {
     }
     expect(await store.deleteOld(hourMs)).toEqual([own.spec.job]);
     expect(await sql('select key from submission_keys')).toEqual([]);
+  });
+
+  it.each([
+    ['expired jobs', 'is_kept = true', 0],
+    ['jobs with keep: false', 'is_kept = false', 0],
+    ['jobs that keep only their log', 'is_kept = false, rejected = 1', 120],
+  ])('needs as many statements for many %s as for few', async (_, change, left) => {
+    const { dataSource } = store.get(Database) as unknown as { dataSource: { logger: { logQuery: () => void } } };
+    const countStatements = async (jobs: number): Promise<number> => {
+      await Promise.all(Array.from({ length: jobs }, () => s.create()));
+      const at = `created_at - ${change === 'is_kept = true' ? 2 * hourMs : hourMs / 2}`;
+      await sql(`update jobs set state = 'cancelled', finished_at = ${at}, touched_at = ${at}, ${change}
+        where finished_at is null`);
+      let statements = 0;
+      dataSource.logger.logQuery = () => {
+        statements += 1;
+      };
+      await store.deleteOld(hourMs);
+      return statements;
+    };
+    const few = await countStatements(10);
+    expect(few).toBeGreaterThan(0);
+    expect(await countStatements(110)).toBe(few);
+    expect(await sql('select count(*)::int as n from blocks')).toEqual([{ n: 0 }]);
+    expect(await sql('select from jobs where is_kept and has_only_log')).toHaveLength(left);
+    expect(await sql('select from jobs')).toHaveLength(left);
   });
 
   it('continues an interrupted deletion', async () => {

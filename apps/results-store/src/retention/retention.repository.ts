@@ -30,8 +30,10 @@ import { deleteObjects, expireObjects } from './unused-objects.js';
 
 /** Time in milliseconds for which an ended sample is kept. */
 const sampleKeptMs = 3_600_000;
-/** Maximum number of jobs, uploads or code digests per statement. */
-const batchMax = 20;
+/** Maximum number of code digests per statement. */
+const scriptsMax = 20;
+/** Maximum number of jobs per statement. Small jobs can arrive by the thousand each second, so they must share their statements. */
+const batchMax = 500;
 /** Maximum number of rows that one statement deletes. A small number keeps the locks short. */
 const rowsPerStatementMax = 5_000;
 /**
@@ -68,7 +70,7 @@ export class RetentionRepository {
         .limit(pages.retriesMax)
         .getMany();
       if (retries.length > 0) return { outcome: 'referenced', retries: retries.map(({ id }) => id) };
-      await expireObjects(entities, job, { keepsLayer: false });
+      await expireObjects(entities, [job], { keepsLayer: false });
       await hideJobs(entities, [job]);
       return { outcome: 'deleted' };
     });
@@ -91,19 +93,19 @@ export class RetentionRepository {
       while (stop?.aborted !== true && (await deleteBatch()) >= max);
     };
     await repeat(batchMax, async () => {
-      const old = await hideOld(this.db, keptMs);
-      deleted.push(...old.map(({ id }) => id));
-      return old.length;
+      const { hidden, reduced } = await hideOld(this.db, keptMs);
+      deleted.push(...hidden.map(({ id }) => id));
+      return hidden.length + reduced;
     });
-    for (const { no } of await this.db.withEntityManager((entities) => entities.find(DeletedJobEntity))) {
-      if (stop?.aborted === true) break;
-      await repeat(1, async () => Number(await clearSome(this.db, no)));
-    }
+    await repeat(1, async () => Number(await clearSome(this.db)));
     // With parameters instead of this text, Postgres could not use the index `jobs_unkept`, and would read all jobs.
     const findUncleared = (entities: EntityManager) =>
       selectKeys(entities, 'job').where('not is_kept and has_only_log').getMany();
-    for (const { no } of await this.db.withEntityManager(findUncleared))
-      await repeat(1, async () => Number(await this.db.withEntityManager((entities) => clearData(entities, no))));
+    const uncleared = await this.db.withEntityManager(findUncleared);
+    for (let from = 0; from < uncleared.length; from += batchMax) {
+      const jobs = uncleared.slice(from, from + batchMax);
+      await repeat(1, async () => Number(await this.db.withEntityManager((entities) => clearData(entities, jobs))));
+    }
     const idle = { finished_at: IsNull(), state: 'submitted' as const, touched_at: isOlderThan(uploadDropMs) };
     for (const { no, id } of await this.db.withEntityManager((all) =>
       all.find(JobEntity, { select: { no: true, id: true }, where: idle }),
@@ -112,7 +114,7 @@ export class RetentionRepository {
       // Check the age again with a lock on the job, because a block may have arrived since the upload was found.
       if (await dropUpload(this.db, { ...idle, no })) deleted.push(id);
     }
-    await repeat(batchMax, () => this.db.withEntityManager(deleteScripts));
+    await repeat(scriptsMax, () => this.db.withEntityManager(deleteScripts));
     return deleted;
   }
 
@@ -135,11 +137,13 @@ async function deleteScripts(entities: EntityManager): Promise<number> {
     .andWhere('not exists (select from jobs where code = blob.digest)')
     .andWhere('not exists (select from objects where key = blob.digest)')
     .andWhere('not exists (select from gone_objects where key = blob.digest)')
-    .limit(batchMax)
+    .limit(scriptsMax)
     .getMany();
   const { affected } = await entities.delete(BlobEntity, { ...old, digest: Any(unused.map(({ digest }) => digest)) });
   return affected ?? 0;
 }
+
+const anyOf = (jobs: ReadonlyArray<Pick<JobEntity, 'no'>>) => Any(jobs.map(({ no }) => no));
 
 const selectKeys = (entities: EntityManager, alias: string) =>
   entities.createQueryBuilder(JobEntity, alias).select([`${alias}.no`, `${alias}.id`]);
@@ -150,7 +154,7 @@ const selectKeys = (entities: EntityManager, alias: string) =>
  */
 async function hideJobs(entities: EntityManager, jobs: readonly JobKey[]): Promise<void> {
   if (jobs.length === 0) return;
-  await entities.delete(JobEntity, { no: Any(jobs.map(({ no }) => no)) });
+  await entities.delete(JobEntity, { no: anyOf(jobs) });
   await entities.insert(
     DeletedJobEntity,
     jobs.map(({ no }) => ({ no })),
@@ -161,29 +165,34 @@ async function hideJobs(entities: EntityManager, jobs: readonly JobKey[]): Promi
 /** Matches a `job` that its owner may want to inspect after its end. */
 const hasReport = `(job.rejected > 0 or exists (select from events where events.job = job.id and kind in ('log', 'stderr')))`;
 
-/** Makes the items and results of a job with `keep: false` unreadable. {@link clearData} then deletes them. */
-async function keepOnlyLog(entities: EntityManager, job: JobEntity): Promise<void> {
-  await expireObjects(entities, job, { keepsLayer: true });
-  await entities.delete(JobObjectEntity, { job_no: job.no });
-  await entities.update(JobEntity, { no: job.no }, { has_only_log: true });
+/** Makes the items and results of jobs with `keep: false` unreadable. {@link clearData} then deletes them. */
+async function keepOnlyLog(entities: EntityManager, jobs: readonly JobEntity[]): Promise<void> {
+  if (jobs.length === 0) return;
+  await expireObjects(entities, jobs, { keepsLayer: true });
+  await entities.delete(JobObjectEntity, { job_no: anyOf(jobs) });
+  await entities.update(JobEntity, { no: anyOf(jobs) }, { has_only_log: true });
 }
 
 /** The output of a command that runs once is its log. */
 const isResult = { kind: Not(encodeOutputKind('command')) };
 
 /**
- * Deletes some of the items and results of a job that has only its log. Returns true if rows may be left. When none are left, the job gets
+ * Deletes some of the items and results of jobs that have only their log. Returns true if rows may be left. When none are left, the jobs get
  * the retention of other jobs.
  */
-async function clearData(entities: EntityManager, no: number): Promise<boolean> {
+async function clearData(entities: EntityManager, jobs: readonly JobKey[]): Promise<boolean> {
+  const no = anyOf(jobs);
   if ((await deleteSome(entities, BlockEntity, { job_no: no })) === rowsPerStatementMax) return true;
   if ((await deleteSome(entities, OutputEntity, { job_no: no, ...isResult })) === rowsPerStatementMax) return true;
   await entities.update(JobEntity, { no }, { is_kept: true });
   return false;
 }
 
-/** Hides old jobs that no other job refers to. Old jobs, samples and jobs with `keep: false` have separate searches, each with an index. */
-function hideOld(db: Database, keptMs: number): Promise<JobKey[]> {
+/**
+ * Hides old jobs that no other job refers to. Old jobs, samples and jobs with `keep: false` have separate searches, each with an index.
+ * `reduced` is the number of jobs that keep only their log.
+ */
+function hideOld(db: Database, keptMs: number): Promise<{ hidden: JobKey[]; reduced: number }> {
   return db.runEntityTransaction(async (entities, query) => {
     const selectOlder = (ms: number) =>
       selectKeys(entities, 'job')
@@ -202,26 +211,29 @@ function hideOld(db: Database, keptMs: number): Promise<JobKey[]> {
         .andWhere({ touched_at: isOlderThan(limits.unkeptJobMs) })
         .andWhere(`not job.is_kept and not job.has_only_log and ${condition}`)
         .getMany();
-    for (const job of await selectUnkept(hasReport)) await keepOnlyLog(entities, job);
+    const reported = await selectUnkept(hasReport);
+    await keepOnlyLog(entities, reported);
     const unkept = await selectUnkept(`not ${hasReport}`);
-    for (const job of unkept) await expireObjects(entities, job, { keepsLayer: true });
+    await expireObjects(entities, unkept, { keepsLayer: true });
     await hideJobs(entities, unkept);
-    return [...jobs, ...samples, ...unkept];
+    return { hidden: [...jobs, ...samples, ...unkept], reduced: reported.length };
   });
 }
 
 /**
- * Deletes some of the remaining rows of a deleted job. Returns true if rows may be left. The caller must then call this function again.
+ * Deletes some of the remaining rows of deleted jobs. Returns true if rows may be left. The caller must then call this function again.
  * Only one instance at a time deletes the rows of a job.
  */
-function clearSome(db: Database, no: number): Promise<boolean> {
+function clearSome(db: Database): Promise<boolean> {
   const clear = async (entities: EntityManager): Promise<boolean> => {
     const lock = { mode: 'pessimistic_write', onLocked: 'skip_locked' } as const;
-    if (!(await entities.findOne(DeletedJobEntity, { where: { no }, lock }))) return false;
+    const jobs = await entities.find(DeletedJobEntity, { order: { no: 'ASC' }, take: batchMax, lock });
+    if (jobs.length === 0) return false;
+    const no = anyOf(jobs);
     for (const table of jobTables)
       if ((await deleteSome(entities, table, { job_no: no })) === rowsPerStatementMax) return true;
     await entities.delete(DeletedJobEntity, { no });
-    return false;
+    return jobs.length === batchMax;
   };
   return db.runEntityTransaction(clear);
 }

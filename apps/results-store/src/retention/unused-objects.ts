@@ -11,25 +11,30 @@ import { GoneObjectEntity, ObjectEntity } from '../objects/object.entity.js';
 const deletedGraceMs = 30_000;
 
 /**
- * Lets the objects and the bundle of a job expire soon. {@link deleteObjects} still keeps those that another job refers to. The next request
+ * Lets the objects and the bundles of jobs expire soon. {@link deleteObjects} still keeps those that another job refers to. The next request
  * that finds such an object restores its full lifetime. With `keepsLayer`, the layer of the bundle gets that lifetime at once, because the
  * next version of the application will need it (ADR 9).
  */
 export async function expireObjects(
   entities: EntityManager,
-  { no, code }: JobEntity,
+  jobs: readonly JobEntity[],
   { keepsLayer }: { readonly keepsLayer: boolean },
 ): Promise<void> {
+  if (jobs.length === 0) return;
+  const numbers = jobs.map(({ no }) => no);
   const owned = await lockCopies(entities)
-    .where('sealed and sha256 in (select sha256 from job_objects where job_no = :no union all select :code)', {
-      no,
-      code,
-    })
+    .where(
+      'sealed and sha256 in (select sha256 from job_objects where job_no = any(:numbers) union all select unnest(:codes::text[]))',
+      {
+        numbers,
+        codes: [...new Set(jobs.map(({ code }) => code))],
+      },
+    )
     .orderBy('copy.key')
     .getMany();
   const soon = `least(touched_at, ${nowMs.text} - ${limits.objectKeptMs - deletedGraceMs})`;
   // Postgres cannot parse every specification as JSON. A parameter with the same text only keeps an object of its own job for a day.
-  const isLayer = `(select strpos(spec, '"layer":"' || objects.sha256) > 0 from jobs where no = ${no})`;
+  const isLayer = `(select bool_or(strpos(spec, '"layer":"' || objects.sha256) > 0) from jobs where no = any('{${numbers.join()}}'))`;
   const touched_at = () => (keepsLayer ? `case when ${isLayer} then ${nowMs.text} else ${soon} end` : soon);
   await entities.update(ObjectEntity, { key: Any(owned.map(({ key }) => key)) }, { touched_at });
 }
