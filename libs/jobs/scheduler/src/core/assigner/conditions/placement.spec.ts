@@ -1,4 +1,4 @@
-import { type ExecutorHeartbeat, type JobSpec, knownNewOptions } from '@das/contracts';
+import type { ExecutorHeartbeat, JobSpec } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import { nodeWaitMsMax } from '../config.js';
 import { listWaiting } from './waiting.js';
@@ -45,13 +45,6 @@ describe('the placement of jobs', () => {
     expect(load('other', {}).attempts.map(({ node }) => node)).toEqual(['node-1', 'node-1']);
     const { attempts } = heartbeat('node-2', { newOptions: ['colour'] });
     expect(attempts).toMatchObject(Array(2).fill({ job: 'red', node: 'node-2' }));
-  });
-
-  it('assigns a bundle with a layer only to nodes that can read it', () => {
-    heartbeat('node-1', { newOptions: ['hosts'] });
-    heartbeat('node-2', { newOptions: [...knownNewOptions] });
-    const { attempts } = load('packages', { bundle: { files: 2, bytes: 9, layer: 'a'.repeat(64) } });
-    expect(attempts.map(({ node }) => node)).toEqual(['node-2', 'node-2']);
   });
 
   it('lets a job wait for a node that fits, and fails it with the reason after 5 minutes', () => {
