@@ -20,6 +20,8 @@ export interface JobPlan {
   readonly unstableTries: number;
   /** The job is a workspace command whose items must not repeat. */
   readonly hasEffects?: boolean;
+  /** The contact node has no free place, so it does not start the job itself. */
+  readonly waitsForLeader?: boolean;
   /** The output is staged before its commit. */
   readonly staged: boolean;
   /** Time at which the user submits the job (ms). */
@@ -230,6 +232,28 @@ export function createPlainJob(contact: NodeId, submitAtMs: number, items: numbe
     options: { retries: manyRetries, tolerate: 0, priority: 100, buckets: 1 },
   };
   return { spec, ...noFaults, items, blockItems: items, msPerItem, submitAtMs };
+}
+
+/** The pools whose jobs run in places. They have few places, so that these run out. */
+const smallJobPools = [
+  { workerKey: 'a'.repeat(64), itemsPerSlot: 4 },
+  { workerKey: 'b'.repeat(64), itemsPerSlot: 3 },
+] as const;
+
+/** Creates a job whose items run in places. Most have one item and belong to the first pool. Some fail, crash or are cancelled. */
+export function drawSmallJob(rng: Rng, name: string, contact: NodeId, submitAtMs: number): JobPlan {
+  const { workerKey, itemsPerSlot } = smallJobPools[rng() < 0.8 ? 0 : 1];
+  const items = rng() < 0.8 ? 1 : drawBetween(rng, 2, 3);
+  const { spec, ...plan } = createPlainJob(contact, submitAtMs, items, drawBetween(rng, 5, 2_500));
+  const options = { ...spec.options, itemsPerSlot, network: true };
+  return {
+    ...plan,
+    spec: { ...spec, ...toBasicSpec(name, contact), workerKey, options },
+    waitsForLeader: rng() < 0.4,
+    raises: pickItems(rng, items, rng() < 0.1 ? 1 : 0, () => 1),
+    crashes: pickItems(rng, items, rng() < 0.05 ? 1 : 0, () => 1),
+    cancelAfterMs: rng() < 0.1 ? drawBetween(rng, 0, 2_000) : undefined,
+  };
 }
 
 const neverMs = 3_600_000;

@@ -10,6 +10,13 @@ export interface CallOptions {
   readonly tryMs: number;
 }
 
+interface Batch {
+  readonly sentAtMs: number;
+  /** The delay of each copy that arrives (ms). */
+  readonly delaysMs: readonly number[];
+  messages: number;
+}
+
 /** Pause before a request without a reply is sent again (ms). */
 const pauseMs = 20;
 /** Share of messages that get an additional delay. Such a message often arrives after the timeout of the caller. */
@@ -23,7 +30,13 @@ export const store = 'store';
 /** A message bus with faults. It loses, delays and reorders messages, and can be unavailable for all machines or for one. */
 export class Bus {
   away = false;
+  /** If true, the messages of one moment on one link travel as a batch, so they are lost, delayed and repeated together. */
+  sendsBatches = false;
+  /** The highest number of messages that were lost in one batch. */
+  lostTogetherMax = 0;
   readonly #machines = new Map<string, Machine>();
+  /** The latest batch of each link. */
+  readonly #batches = new Map<string, Batch>();
 
   constructor(
     private readonly time: VirtualTime,
@@ -38,12 +51,10 @@ export class Bus {
   /** Transports a message. The message arrives once, several times or never. */
   carry(from: string, to: string, arrive: () => void): void {
     if (!this.#isReachable(from) || !this.#isReachable(to)) return;
-    for (let copies = this.links.countCopies(from, to); copies > 0; copies -= 1) {
-      const extraDelayMs = this.links.loss > 0 && this.rng() < lateShare ? this.rng() * lateMaxMs : 0;
-      this.time.callAfter(this.links.chooseDelay() + extraDelayMs, () => {
+    for (const delayMs of this.sendsBatches ? this.#joinBatch(from, to) : this.#drawDelays(from, to))
+      this.time.callAfter(delayMs, () => {
         if (this.#isReachable(to)) arrive();
       });
-    }
   }
 
   /** Sends a message to machines. The processes that run on a machine at the time of arrival receive it. */
@@ -78,6 +89,28 @@ export class Bus {
       caller.runAfter(Math.min(tryMs + pauseMs, leftMs), sendRequest);
     };
     sendRequest();
+  }
+
+  /** Returns the delay of each copy of a message (ms). */
+  #drawDelays(from: string, to: string): number[] {
+    const delaysMs: number[] = [];
+    for (let copies = this.links.countCopies(from, to); copies > 0; copies -= 1) {
+      const extraDelayMs = this.links.loss > 0 && this.rng() < lateShare ? this.rng() * lateMaxMs : 0;
+      delaysMs.push(this.links.chooseDelay() + extraDelayMs);
+    }
+    return delaysMs;
+  }
+
+  #joinBatch(from: string, to: string): readonly number[] {
+    const link = `${from}>${to}`;
+    let batch = this.#batches.get(link);
+    if (batch?.sentAtMs !== this.time.now) {
+      batch = { sentAtMs: this.time.now, delaysMs: this.#drawDelays(from, to), messages: 0 };
+      this.#batches.set(link, batch);
+    }
+    batch.messages += 1;
+    if (batch.delaysMs.length === 0) this.lostTogetherMax = Math.max(this.lostTogetherMax, batch.messages);
+    return batch.delaysMs;
   }
 
   #isReachable(place: string): boolean {

@@ -51,7 +51,7 @@ export class Client {
     const { spec, items } = this.plan;
     const uploads = spec.input.kind === 'blocks' && spec.retry === undefined;
     const isRestricted = !fitsAnySlot(spec.options) || spec.options.placement !== undefined || this.#mayNeedRemote;
-    const startOn = isOnce(spec) || isRestricted ? {} : { startOn: spec.contact };
+    const startOn = isOnce(spec) || isRestricted || this.plan.waitsForLeader === true ? {} : { startOn: spec.contact };
     const request = { spec, codeText, ...startOn, ...(uploads || spec.input.kind === 'split' ? {} : { items }) };
     this.#request('createJob', request, ({ reply }) => {
       this.#startJob(spec.contact, reply);

@@ -21,10 +21,14 @@ const clockMargin = 0.88;
 /** Number of attempts that the store keeps for each part. */
 const attemptsKept = 32;
 
+type Running = { readonly spec: JobSpec; readonly assignment: Assignment };
+
 /** Checks the actions of leaders and executors. `InvariantChecker` checks the store. */
 export class Watch {
   /** The highest number of extra attempts that a node has run at the same time. */
   extrasMax = 0;
+  /** The highest number of items that a node has run in places at the same time. */
+  placedMax = 0;
 
   /** Attempts that each executor process has started. */
   readonly #started = new WeakMap<Process, Set<string>>();
@@ -69,12 +73,12 @@ export class Watch {
   }
 
   /** Checks that a node has the slots and GPUs that the jobs of its running attempts request, even if an assignment names fewer. */
-  checkLoad(process: Process, running: ReadonlyArray<{ spec: JobSpec; assignment: Assignment }>): void {
+  checkLoad(process: Process, running: readonly Running[]): void {
     const capacity = { ...nodeCapacity, slots: this.slots };
     let slots = 0;
     let gpus = 0;
     for (const { spec, assignment } of running) {
-      if (assignment.isExtra !== true)
+      if (assignment.isExtra !== true && assignment.place === undefined)
         slots += Math.max(assignment.slots ?? 1, countNeededSlots(spec.options, capacity));
       gpus += spec.options.gpus ?? 0;
     }
@@ -84,6 +88,23 @@ export class Watch {
     );
     if (slots > capacity.slots || gpus > capacity.gpus)
       this.checker.fail('no node is overbooked', `the attempts of ${process.name} use ${slots} slots and ${gpus} GPUs`);
+    this.#checkPlaces(process, running, capacity.slots - slots);
+  }
+
+  /** Checks that the items in places fit into the remaining slots. The places of one slot serve only jobs with the same worker key. */
+  #checkPlaces({ name }: Process, running: readonly Running[], freeSlots: number): void {
+    const placed = running.filter(({ assignment }) => assignment.place !== undefined);
+    this.placedMax = Math.max(this.placedMax, placed.length);
+    for (const { spec, assignment } of placed)
+      if (assignment.to - assignment.from > 1 || assignment.place?.key !== spec.workerKey)
+        this.checker.fail('a place holds one item of its worker key', `${name} runs ${toAttemptKey(assignment)}`);
+    let slots = 0;
+    for (const ofKey of Map.groupBy(placed, ({ spec }) => spec.workerKey).values()) {
+      const { itemsPerSlot = 1, cpus = 1 } = ofKey[0]!.spec.options;
+      slots += Math.ceil(ofKey.length / itemsPerSlot) * cpus;
+    }
+    if (slots > freeSlots)
+      this.checker.fail('no node runs more items than it has places', `${name} needs ${slots} of ${freeSlots} slots`);
   }
 
   /** Only a start adds a running attempt, so a check at each start holds at every step. */
