@@ -45,16 +45,20 @@ async function outlast(act) {
   }
 }
 
+const submit = (n) => outlast(() => pool.submit('square', [{ url, n }], { idempotencyKey: 'order-' + n }));
 const jobs = [];
 async function submitAll() {
   for (let n = next++; n < total; n = next++) {
     while (n >= permitted) await setTimeout(10);
-    const job = await outlast(() => pool.submit('square', [{ url, n }], { idempotencyKey: 'order-' + n }));
+    const job = await submit(n);
     jobs[n] = { id: job.id, results: await outlast(() => Array.fromAsync(job.results())) };
   }
 }
 await Promise.all(Array.from({ length: 100 }, submitAll));
 console.error('all jobs have ended');
+// A kill seldom falls between a commit and its reply. So each tenth caller acts as if its reply had been lost.
+for (let from = 0; from < total; from += 1000)
+  await Promise.all(jobs.slice(from, from + 1000).map((_, at) => at % 10 === 0 && submit(from + at)));
 while (jobs.some(({ id }) => !delivered.has(id))) await setTimeout(50);
 await app.close();
 console.log(JSON.stringify({ jobs, delivered: [...delivered] }));`;
