@@ -36,7 +36,7 @@ export async function isCodeStored(client: ClusterClient, digest: string, signal
 /** A refusal that passes by itself. After an interrupted try, the key stays in use until the node detects the interruption. */
 export type Refusal = 'busy' | 'unavailable' | 'keyInUse';
 
-/** What differs between the clients: the CLI streams its input and serves a waiting user, and the SDK serves a program. */
+/** The steps that differ between the clients: the CLI streams its input and serves a waiting user, and the SDK serves a program. */
 export interface SubmissionSender {
   /** Sends the request with these headers, to another node if one does not respond. */
   send(headers: Readonly<Record<string, string>>): Promise<JobView>;

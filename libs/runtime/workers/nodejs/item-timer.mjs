@@ -23,7 +23,7 @@ export class ItemTimer {
 
   #tick(onTick) {
     const now = performance.now();
-    // A longer time means that the whole worker stood still, which is not the fault of each item.
+    // A longer time means that the whole worker was suspended, which is not the fault of each item.
     const passedMs = Math.min(now - this.#checkedAt, 2 * this.tickMs);
     this.#checkedAt = now;
     // The executor stops the worker only if this timer no longer fires.

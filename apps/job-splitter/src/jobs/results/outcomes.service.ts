@@ -51,7 +51,7 @@ export class AnnouncedEnds implements Disposable {
 }
 
 /**
- * Waits for many jobs at once. A subscription for each job would cost more than the job, so this service hears the ends of all jobs while
+ * Waits for many jobs at once. A subscription for each job would cost more than the job, so this service receives the ends of all jobs while
  * a request waits.
  */
 @Injectable()
@@ -84,7 +84,7 @@ export class OutcomesService implements OnApplicationShutdown {
   }
 
   /**
-   * Yields each job once: when it has ended, or after `waitMs`. Omits unknown jobs, and with `owner` also those of other users.
+   * Yields each job once: when it has ended, or after `waitMs`. Omits unknown jobs, and with `owner` also the jobs of other users.
    * Announcements may be lost, so it also polls the store.
    */
   async *follow(

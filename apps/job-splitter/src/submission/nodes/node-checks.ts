@@ -31,7 +31,7 @@ import type { NodeId } from '@das/kernel';
 /** Maximum number of nodes that an error message lists. */
 const listedMax = 10;
 
-/** What the nodes offer to a new job. */
+/** The capacity that the nodes offer to a new job. */
 export interface Offer {
   /** The slots of each node that the job may use. */
   readonly nodes: readonly { readonly slots: number }[];

@@ -53,7 +53,7 @@ class PlacedCalls(ScriptItems):
         return await self._await(item.head['from'], item.value)
 
     def _record(self, number: int, outcome: Outcome) -> Outcome:
-        """The outcome leaves before its thread or the event loop goes on."""
+        """The outcome leaves before its thread or the event loop continues."""
         if item := find_placed():
             item.end(outcome.frame)
         return outcome

@@ -34,7 +34,7 @@ class Started:
 
     def find_excess(self, limits: Mapping[str, Any], checked_at: float, now: float, tick_s: float) -> JsonObject | None:
         """Counts the time since the last check. Returns the failure if the item has exceeded a time limit."""
-        # A longer time means that the whole worker stood still, which is not the fault of each item.
+        # A longer time means that the whole worker was suspended, which is not the fault of each item.
         passed_s = min(now - max(checked_at, self.since), 2 * tick_s)
         self.idle_s += passed_s
         self.ran_s += passed_s
