@@ -44,6 +44,13 @@ export function findPlace({ spec, sealed, items }: PlacedJob): Place | undefined
   return isLimited ? undefined : { key, perWorker };
 }
 
+/** Fractions of a slot are multiples of this one. It is a power of two, so that their sums are exact. */
+export const slotStep = 2 ** -12;
+
+/** Returns the share of one place in the slots of its worker. */
+export const divideSlots = (slots: number, { perWorker }: Place): number =>
+  Math.max(1, Math.floor(slots / perWorker / slotStep)) * slotStep;
+
 /** The places that are taken on one node. A worker counts with all its slots as soon as one of its places is needed. */
 export class TakenPlaces {
   readonly #byKey = new Map<string, { taken: number; readonly perWorker: number; readonly slots: number }>();
@@ -69,9 +76,14 @@ export class TakenPlaces {
     return sum;
   }
 
+  countTaken({ key }: Place): number {
+    return this.#byKey.get(key)?.taken ?? 0;
+  }
+
   /** Returns how many further items fit into the slots that this kind has already. */
-  countSpare({ key, perWorker }: Place): number {
-    return (perWorker - ((this.#byKey.get(key)?.taken ?? 0) % perWorker)) % perWorker;
+  countSpare(place: Place): number {
+    const { perWorker } = place;
+    return (perWorker - (this.countTaken(place) % perWorker)) % perWorker;
   }
 
   get hasSpare(): boolean {

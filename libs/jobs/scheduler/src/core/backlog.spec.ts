@@ -1,5 +1,5 @@
 import type { JobSpec } from '@das/contracts';
-import { parseJobId, parseNodeId } from '@das/kernel';
+import { parseJobId, parseNodeId, toEpochMs } from '@das/kernel';
 import { Scenario, createHeartbeat, createJobRecord } from '../testing/assigner.scenario.js';
 import { countWantedSlots } from './assigner/capacity/wanted-slots.js';
 import { listWaiting } from './assigner/conditions/waiting.js';
@@ -68,7 +68,7 @@ describe('a backlog of similar jobs', () => {
         const { record } = job;
         Object.defineProperty(job, 'record', { get: () => read.add(job) && record });
       }
-      collectProgress(state, 0, now);
+      collectProgress(state, toEpochMs(0), now);
       countWantedSlots(state, listWaiting(state, now, 0));
       return read.size;
     };

@@ -1,4 +1,11 @@
-import { type CommittedAttempt, type OpenPart, type Place, mayOverlap, toAttemptKey } from '@das/contracts';
+import {
+  type CommittedAttempt,
+  type OpenPart,
+  type Place,
+  divideSlots,
+  mayOverlap,
+  toAttemptKey,
+} from '@das/contracts';
 import type { JobId, NodeId } from '@das/kernel';
 import type { AssignerState } from './state.js';
 import type { TrackedJob } from './tracker/tracked-job.js';
@@ -10,7 +17,7 @@ import { forgetReady } from './conditions/ready-jobs.js';
 import { outdateReads } from './conditions/repairs.js';
 import { isPool } from './queues/pool-queue.js';
 import { markEnded } from './repeats.js';
-import { countAttemptSlots, divideSlots, findPartPlace } from './slots.js';
+import { countAttemptSlots, findPartPlace } from './slots.js';
 
 /** Adds an open part. If the part is already known, returns the known one unchanged. */
 export function addPart(state: AssignerState, job: TrackedJob, open: PartFacts, now: number): TrackedPart {
@@ -89,7 +96,8 @@ export function addAttempt(
   part.live.set(attempt, live);
   state.nodes.addAttempt(tracked, live);
   job.attempts.add(live);
-  if (source !== 'loan' && !live.isSpeculative) setPlace(state, job, live, findPartPlace(job, part));
+  if (source !== 'loan' && source !== 'extra' && !live.isSpeculative)
+    setPlace(state, job, live, findPartPlace(job, part));
   job.extension?.observe({ kind: 'attemptAdded', live, part, source }, now);
   return live;
 }

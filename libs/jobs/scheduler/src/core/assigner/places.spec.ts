@@ -1,6 +1,7 @@
 import { type JobSpec, knownNewOptions } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import { Scenario, createHeartbeat, createJobRecord, openPart } from '../../testing/assigner.scenario.js';
+import { pinnedAfterMs } from './capacity/pinned-slots.js';
 import type { Plan } from './plan.js';
 
 const node = parseNodeId('node-1');
@@ -58,6 +59,31 @@ describe('the places of a slot', () => {
     expect(submit('late').attempts).toEqual([]);
     cluster.finish(running[0]!, { ended: true });
     expect(cluster.finish(running[1]!, { ended: true }).attempts).toMatchObject([{ job: 'large' }]);
+  });
+
+  it('stay open beside an item that hangs, and give a waiting job an extra attempt if such items hold all slots', () => {
+    const { cluster, submit } = createCluster();
+    for (const key of ['a', 'b']) submit(`hung-${key}`, 1, key);
+    expect([...submit('new', 1, 'c').attempts, ...submit('a1', 1, 'a').attempts]).toEqual([]);
+    cluster.now += pinnedAfterMs;
+    cluster.sendHeartbeat(node, 2, cluster.listAttempts(node));
+    submit('b1', 1, 'b');
+    const later = cluster.plans.flatMap(listAssigned).slice(2);
+    expect(Object.fromEntries(later.map(({ job, isExtra, place }) => [job, isExtra ? 'extra' : place?.key]))).toEqual({
+      new: 'extra',
+      a1: 'a',
+      b1: 'b',
+    });
+  });
+
+  it('leave their second worker to a waiting job, even while an item hangs', () => {
+    const { cluster, submit, submitMany } = createCluster();
+    const [, ...others] = submitMany(6);
+    cluster.now += pinnedAfterMs;
+    cluster.sendHeartbeat(node, 2, cluster.listAttempts(node));
+    expect([...submit('large', 100, 'other').attempts, ...submit('late').attempts]).toEqual([]);
+    expect(cluster.finish(others[0]!, { ended: true }).attempts).toMatchObject([{ job: 'large' }]);
+    expect(cluster.finish(others[1]!, { ended: true }).attempts).toMatchObject([{ job: 'late' }]);
   });
 
   it.each([

@@ -8,7 +8,7 @@ import {
 } from '@das/contracts';
 import type { JobId, NodeId } from '@das/kernel';
 import { NodeChooser } from './capacity/choose-node.js';
-import { planExtraAttempts } from './capacity/extra-attempts.js';
+import { findPinnedNode, planExtraAttempts } from './capacity/extra-attempts.js';
 import { failDeepJobs, planLoans } from './conditions/loans.js';
 import { countNextItems } from './capacity/next-items.js';
 import { needsJobSlots, updateWorkersPerSlot } from './conditions/usable-slots.js';
@@ -135,7 +135,7 @@ function assignParts(
     return true;
   };
   planLoans(state, now, (job, node) => assignNext(job, node, 'loan'));
-  fillSlots(state, planned, nodes, now, (job, node) => assignNext(job, node, 'slot'));
+  fillSlots(state, planned, nodes, now, assignNext);
   planExtraAttempts(state, nodes, now, (job, node, displaced) =>
     displaced === undefined ? assignNext(job, node, 'extra') : resendAsExtra(state, planned, job, displaced, now),
   );
@@ -154,7 +154,7 @@ function fillSlots(
   planned: Plan,
   nodes: NodeChooser,
   now: number,
-  assign: (job: TrackedJob, node: TrackedNode) => void,
+  assign: (job: TrackedJob, node: TrackedNode, source: Source) => void,
 ): void {
   const passed = new Map<TrackedPart, TrackedJob>();
   while (!state.ready.isEmpty && nodes.hasRoom && !isFull(state, planned)) {
@@ -165,13 +165,17 @@ function fillSlots(
     const next = findNextPending(job);
     limitWideWait(job, next, now);
     const node = nodes.choose(job, next);
-    if (node !== undefined) assign(job, node);
+    if (node !== undefined) assign(job, node, 'slot');
     else if (nodes.reserve(job, next) && next?.needsMemory === true) {
       // Only this retry is so wide. The other parts of the job and of its group may still fit.
       passed.set(next, job);
       job.pending.delete(next);
       updateReady(state, job, now);
-    } else state.ready.skip(job.record.spec.job);
+    } else {
+      const pinned = findPinnedNode(state, nodes, job, now);
+      if (pinned === undefined) state.ready.skip(job.record.spec.job);
+      else assign(job, pinned, 'extra');
+    }
   }
   for (const [part, job] of passed) {
     job.pending.push(part, now);

@@ -1,11 +1,17 @@
-import { type Place, countNeededSlots, findPlace, fitsAnySlot, getHostSlots, isWithheld, limits } from '@das/contracts';
+import {
+  type Place,
+  countNeededSlots,
+  findPlace,
+  fitsAnySlot,
+  getHostSlots,
+  isWithheld,
+  limits,
+  slotStep,
+} from '@das/contracts';
 import type { AssignerState } from './state.js';
 import type { TrackedJob } from './tracker/tracked-job.js';
 import type { TrackedNode } from './tracker/tracked-node.js';
 import type { TrackedPart } from './tracker/job-parts.js';
-
-/** Fractions of a slot are multiples of this one. It is a power of two, so that their sums are exact. */
-const slotStep = 2 ** -12;
 
 /** Returns the slots of the node, as far as the option `hosts` and a reservation leave them to the job. */
 export const countJobSlots = (
@@ -67,10 +73,6 @@ export function findPartPlace(job: TrackedJob, part?: TrackedPart): Place | unde
   const needsWorker = part !== undefined && (part.to - part.from > 1 || part.runsAlone || part.needsMemory);
   return needsWorker ? undefined : findPlace(job.record);
 }
-
-/** Returns the share of one place in the slots of its worker. */
-export const divideSlots = (slots: number, { perWorker }: Place): number =>
-  Math.max(1, Math.floor(slots / perWorker / slotStep)) * slotStep;
 
 /** A retry waits at most this long for more slots (ms). It blocks a node meanwhile, and an item there may never end. */
 const wideWaitMsMax = 600_000;

@@ -4,10 +4,11 @@ import { countFreeGpus, getCapacityStatus } from '../conditions/room.js';
 import { canAssign } from '../fit/admission.js';
 import { isHeld } from '../tracker/fit-transitions.js';
 import { countFree, hasRoom, type TrackedNode } from '../tracker/tracked-node.js';
-import { countAttemptSlots } from '../slots.js';
+import { countAttemptSlots, findPartPlace } from '../slots.js';
 import type { AssignerState } from '../state.js';
 import type { TrackedJob } from '../tracker/tracked-job.js';
 import type { TrackedPart } from '../tracker/job-parts.js';
+import { PinnedSlots } from './pinned-slots.js';
 
 /**
  * A plan that has used this many nodes fills each further node before it takes the next. Each node costs a request, so the start of a large
@@ -21,6 +22,9 @@ export class NodeChooser {
   readonly #reserved = new Set<TrackedNode>();
   readonly #withoutGpus = new Set<TrackedNode>();
   readonly #used = new Set<TrackedNode>();
+  readonly #pinned = new Map<TrackedNode, PinnedSlots>();
+  /** Number of reserved nodes that have no pinned slot, and so take no work at all. */
+  #closed = 0;
   #last: TrackedNode | undefined;
 
   constructor(
@@ -29,11 +33,16 @@ export class NodeChooser {
   ) {}
 
   get hasRoom(): boolean {
-    return this.state.nodes.rooms.countWithRoom() > this.#reserved.size;
+    return this.state.nodes.rooms.countWithRoom() > this.#closed;
   }
 
   isReserved(node: TrackedNode): boolean {
     return this.#reserved.has(node);
+  }
+
+  /** Returns the reserved nodes on which waiting is futile, because all their slots are pinned. */
+  listPinned(): TrackedNode[] {
+    return [...this.#reserved].filter((node) => this.#findPinned(node).count >= node.slots);
   }
 
   /** Returns the best node on which a part of the job can start now. */
@@ -52,15 +61,26 @@ export class NodeChooser {
     const short = nodes.filter((node) => getCapacityStatus(node, job, part) === 'full');
     const forSlots = findLeast(short, (node) => countAttemptSlots(job, node, part) - countFree(node));
     const forGpus = usesGpus(job) ? findLeast(nodes, (node) => -countFreeGpus(node)) : undefined;
-    if (forSlots !== undefined) this.#reserved.add(forSlots);
+    if (forSlots !== undefined) this.#addReserved(forSlots);
     else if (forGpus !== undefined) this.#withoutGpus.add(forGpus);
     return forSlots !== undefined;
   }
 
+  #addReserved(node: TrackedNode): void {
+    this.#reserved.add(node);
+    if (this.#findPinned(node).count === 0) this.#closed += 1;
+  }
+
+  #findPinned(node: TrackedNode): PinnedSlots {
+    return this.#pinned.getOrInsertComputed(node, () => new PinnedSlots(node, this.now));
+  }
+
   #listCandidates(job: TrackedJob, part: TrackedPart | undefined): TrackedNode[] {
     const { state, now } = this;
+    const isOpen = (node: TrackedNode): boolean =>
+      !this.#reserved.has(node) || this.#findPinned(node).hasRoomFor(findPartPlace(job, part));
     const isUsable = (node: TrackedNode): boolean =>
-      !this.#reserved.has(node) && canAssign(job, node, now) && !(usesGpus(job) && this.#withoutGpus.has(node));
+      isOpen(node) && canAssign(job, node, now) && !(usesGpus(job) && this.#withoutGpus.has(node));
     const isGood = (node: TrackedNode): boolean =>
       isUsable(node) &&
       getCapacityStatus(node, job, part) === 'fits' &&

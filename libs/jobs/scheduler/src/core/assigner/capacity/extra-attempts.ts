@@ -2,6 +2,7 @@ import { countNeededSlots, getOwner } from '@das/contracts';
 import { findDisplaced, findNextPending, hasWork } from '../conditions/ready-jobs.js';
 import { countFreeGpus, countUnreservedBytes } from '../conditions/room.js';
 import { canAssign, takesWork } from '../fit/admission.js';
+import { isPool } from '../queues/pool-queue.js';
 import type { AssignerState } from '../state.js';
 import { isHeld } from '../tracker/fit-transitions.js';
 import type { TrackedJob } from '../tracker/tracked-job.js';
@@ -40,6 +41,23 @@ export function planExtraAttempts(
     if (!hasExtraRoom(node)) nodes = nodes.filter((other) => other !== node);
     return true;
   });
+}
+
+/** Returns a node for an extra attempt of any job. Long items in places hold all its slots, so the job could otherwise wait forever. */
+export function findPinnedNode(
+  state: AssignerState,
+  chooser: NodeChooser,
+  job: TrackedJob,
+  now: number,
+): TrackedNode | undefined {
+  const nodes = chooser.listPinned().filter(hasExtraRoom);
+  if (nodes.length === 0 || isPool(job.record.spec) || !mayStartExtra(state, job, now)) return undefined;
+  const isUsable = (node: TrackedNode): boolean =>
+    takesWork(job, node) &&
+    canAssign(job, node, now) &&
+    hasUserRoom(state, job, node) &&
+    fitsBeside(job, node, chooser);
+  return findBestNode(job, nodes.filter(isUsable));
 }
 
 const hasExtraRoom = ({ extras, slots }: TrackedNode): boolean => extras.size < slots;

@@ -1,4 +1,5 @@
 import {
+  findPlace,
   countNeededSlots,
   fitsAnySlot,
   getHostSlots,
@@ -74,7 +75,9 @@ export function toPlacementKey(state: AssignerState, job: TrackedJob, now: numbe
   if (typeof options.concurrency === 'string' || job.crowding > 1) return id;
   if (Object.values(options.hosts ?? {}).some(Boolean)) return id;
   const withheld = listWithheld(state, job, now).map(({ node }) => node);
-  if (withheld.length === 0 && !isSelective(job)) return '';
+  // A spare place fits only the jobs with its key.
+  const place = findPlace(job.record)?.key;
+  if (withheld.length === 0 && !isSelective(job) && place === undefined) return '';
   const needs = [options.cpus, options.gpus, options.limits?.memoryBytes, ...listNewOptions(job.record.spec.options)];
-  return JSON.stringify([options.placement, options.hosts, command?.once === true, withheld.sort(), ...needs]);
+  return JSON.stringify([options.placement, options.hosts, command?.once === true, withheld.sort(), place, ...needs]);
 }

@@ -48,7 +48,8 @@ export function describeChange(job: TrackedJob, node: NodeId, before: Fit, after
 export function explainNoneSuitable({ nodes }: AssignerState, job: TrackedJob): Note {
   const { record } = job;
   const { placement } = record.spec.options;
-  const offered = [...nodes.values()].filter((node) => !isOffLimits(job, node));
+  // Nothing is known about a node before its first heartbeat.
+  const offered = [...nodes.values()].filter((node) => node.epoch !== '' && !isOffLimits(job, node));
   const all = offered.map(({ labelled }) => labelled);
   const used = listNewOptions(record.spec.options);
   const placed = offered.filter(({ labelled }) => isPermitted(placement, labelled));
