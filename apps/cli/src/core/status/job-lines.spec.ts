@@ -17,3 +17,8 @@ describe('the jobs in the status', () => {
     expect(describeJobs({ rows, isComplete: true, isOwn: false }, [])[1]).toBe('j-1: Busy.');
   });
 });
+
+it('counts a slot once, although several small jobs share it', () => {
+  const node = { state: 'alive', slots: 2, running: 1, jobSlots: { 'j-a': 1, 'j-b': 1, 'j-c': 1 } } as const;
+  expect(describeJobs({ rows: [], isComplete: true, isOwn: false }, [node])[0]).toContain('1 of 2 slots busy');
+});

@@ -10,7 +10,7 @@ export interface OpenJobs {
   readonly isOwn: boolean;
 }
 
-type Load = Pick<NodeView, 'state' | 'slots' | 'jobSlots'>;
+type Load = Pick<NodeView, 'state' | 'slots' | 'jobSlots'> & Partial<Pick<NodeView, 'running'>>;
 
 /** Maximum number of different reasons for waiting that are shown. */
 const reasonsMax = 5;
@@ -18,8 +18,12 @@ const reasonsMax = 5;
 /** Returns the number of slots in which other jobs than `known` run. */
 export function countOtherSlots(nodes: readonly Load[], known: readonly { readonly id: string }[]): number {
   const ids = new Set(known.map(({ id }) => id));
-  const used = nodes.flatMap(({ jobSlots = {} }) => Object.entries<number>(jobSlots));
-  return used.reduce((sum, [job, slots]) => sum + (ids.has(job) ? 0 : slots), 0);
+  const countOn = ({ jobSlots = {}, running = Infinity }: Load): number => {
+    const used = Object.entries<number>(jobSlots).reduce((sum, [job, slots]) => sum + (ids.has(job) ? 0 : slots), 0);
+    // Small jobs that share a slot each count as a whole one.
+    return Math.min(used, running);
+  };
+  return nodes.reduce((sum, node) => sum + countOn(node), 0);
 }
 
 /** Returns the numbers of jobs and of busy slots, and then the reasons why jobs wait. */

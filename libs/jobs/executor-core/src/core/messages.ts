@@ -1,4 +1,12 @@
-import type { Assignment, AttemptFinished, BodyOf, JobSpec, NodeAttempt, jobEnded } from '@das/contracts';
+import {
+  type Assignment,
+  type AttemptFinished,
+  type BodyOf,
+  type JobSpec,
+  type NodeAttempt,
+  divideSlots,
+  type jobEnded,
+} from '@das/contracts';
 import { type NodeId, deleteOldest } from '@das/kernel';
 import type { AttemptEntry, AttemptKey } from './attempt.js';
 import type { ExecutorEvent, Verdict } from './executor-state.js';
@@ -39,7 +47,7 @@ export function toNodeAttempt(
     phase,
     ...progress,
     slot,
-    slots,
+    slots: place ? divideSlots(slots ?? 1, place) : slots,
     jobSlot,
     ...(isExtra === true && { isExtra }),
     ...(place && { hasPlace: true }),
