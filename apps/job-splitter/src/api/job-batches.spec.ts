@@ -5,6 +5,7 @@ import { asText, testApi } from '../testing/test-api.js';
 
 const code = { text: 'def map(item):\n    return item\n' };
 const toLine = (item: unknown, more: object = {}) => JSON.stringify({ code, input: { items: [item] }, ...more });
+const toUnknown = (job?: string) => ({ job, problem: expect.objectContaining({ code: 'JOB_NOT_FOUND' }) });
 
 describe('batches of jobs', () => {
   const nats = natsServer();
@@ -94,6 +95,7 @@ describe('batches of jobs', () => {
     const waiting = post('/wait', { jobs: [...jobs, jobs[0], 'j-unknown'], waitMs: 3_000 });
     api.store.end(silent!, 'cancelled', { silently: true });
     expect(await api.passTimeFor(waiting)).toEqual([
+      toUnknown('j-unknown'),
       { job: jobs[0], state: 'succeeded', result: '10\n' },
       { job: jobs[1], state: 'cancelled' },
       { job: jobs[2], state: 'running' },
@@ -101,8 +103,10 @@ describe('batches of jobs', () => {
   });
 
   it("does not reveal another user's job, even if its end is announced during the wait", async () => {
-    const [ann, bob] = [await api.createUser('ann', ['submit']), await api.createUser('bob', ['submit'])];
-    const [[foreign], [own]] = [await submit([1], ann.rest), await submit([2], bob.rest)];
+    const ann = await api.createUser('ann', ['submit']);
+    const bob = await api.createUser('bob', ['submit']);
+    const [foreign] = await submit([1], ann.rest);
+    const [own] = await submit([2], bob.rest);
     const waiting = post('/wait', { jobs: [foreign, own], waitMs: 60_000 }, bob.rest);
     const announce = () => api.store.end(api.store.job(foreign!), 'succeeded', { result: '"secret"\n' });
     api.store.onRead = () => {
@@ -110,6 +114,6 @@ describe('batches of jobs', () => {
       announce();
       setImmediate(() => api.store.end(api.store.job(own!), 'failed'));
     };
-    expect(await waiting).toEqual([{ job: own, state: 'failed' }]);
+    expect(await waiting).toEqual([toUnknown(foreign), { job: own, state: 'failed' }]);
   });
 });

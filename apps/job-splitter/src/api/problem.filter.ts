@@ -5,7 +5,7 @@ import type { Request, Response } from 'express';
 import { type Observable, throwError } from 'rxjs';
 import { apiLimits } from '../shared/config.js';
 import { LockHeldFault } from '../locks/locks.service.js';
-import { ProblemsService } from '../shared/problems.service.js';
+import { ProblemsService } from '../jobs/problems.service.js';
 
 /** Converts errors of REST handlers to problem documents. The NATS transporter converts the errors of its own handlers. */
 @Catch()

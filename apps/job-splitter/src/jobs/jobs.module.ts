@@ -10,6 +10,7 @@ import { FilesController } from './results/files.controller.js';
 import { FollowResultsService } from './results/follow-results.service.js';
 import { ItemOutputsService } from './results/item-outputs.service.js';
 import { JobFilesService } from './results/job-files.service.js';
+import { ProblemsService } from './problems.service.js';
 import { OutcomesController } from './results/outcomes.controller.js';
 import { OutcomesService } from './results/outcomes.service.js';
 import { PartialResultsService } from './results/partial-results.service.js';
@@ -35,6 +36,7 @@ const services = [
   WaitingReasonsService,
   ResultsService,
   OutcomesService,
+  ProblemsService,
   PartialResultsService,
   JobFilesService,
   CommandOutputService,

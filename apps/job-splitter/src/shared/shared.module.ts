@@ -8,7 +8,6 @@ import { HeartbeatsService } from './heartbeats.service.js';
 import { MetricsService } from './metrics.service.js';
 import { LoginsService } from './logins.service.js';
 import { OwnersService } from './owners.service.js';
-import { ProblemsService } from './problems.service.js';
 
 /** The services that several features use. */
 @Module({
@@ -18,13 +17,12 @@ import { ProblemsService } from './problems.service.js';
     LoginsService,
     MetricsService,
     OwnersService,
-    ProblemsService,
     {
       provide: StoreClient,
       useFactory: (bus: ServiceBus, clock: Clock) => new StoreClient(bus, clock, apiLimits.storeTimeoutMs),
       inject: [BUS, CLOCK],
     },
   ],
-  exports: [ApiSettings, StoreClient, HeartbeatsService, LoginsService, MetricsService, OwnersService, ProblemsService],
+  exports: [ApiSettings, StoreClient, HeartbeatsService, LoginsService, MetricsService, OwnersService],
 })
 export class SharedModule {}

@@ -1,14 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import { Controller, Inject, Res } from '@nestjs/common';
-import {
-  Fault,
-  type RequestOf,
-  type Submitted,
-  api,
-  createFieldFault,
-  limits,
-  workspaceKeyHeader,
-} from '@das/contracts';
+import { Fault, type RequestOf, type Submitted, api, createFieldFault, extensionHeaders, limits } from '@das/contracts';
 import type { Clock, JobId } from '@das/kernel';
 import { CLOCK } from '@das/platform';
 import type { Request, Response } from 'express';
@@ -17,7 +9,7 @@ import { OutcomesService, toLines } from '../jobs/results/outcomes.service.js';
 import { toJobView } from '../jobs/view.js';
 import { Serves } from '../operations/serves.js';
 import { getCaller } from '../shared/caller.js';
-import { ProblemsService } from '../shared/problems.service.js';
+import { ProblemsService } from '../jobs/problems.service.js';
 import { sendLines } from '../shared/streaming.js';
 import { jsonBodyBytesMax } from './parse-submission.js';
 import { SubmitterService } from './submitter.service.js';
@@ -27,7 +19,7 @@ const fewerJobs = { hint: 'send fewer jobs in one request; this request has crea
 /** The headers of `POST /v1/jobs` that describe one job, each with what to do instead. */
 const jobHeaderHints = {
   'Idempotency-Key': 'give each line its own key, in the field idempotencyKey',
-  [workspaceKeyHeader]: 'submit each workspace job with POST /v1/jobs',
+  ...Object.fromEntries(Object.keys(extensionHeaders).map((name) => [name, 'submit each such job with POST /v1/jobs'])),
 };
 
 /** Creates many jobs with one request. They pass each step at the same time, so they share the lookups and the transaction. */

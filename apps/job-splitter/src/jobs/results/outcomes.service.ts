@@ -1,15 +1,25 @@
-import { setImmediate } from 'node:timers/promises';
 import { Inject, Injectable, type OnApplicationShutdown } from '@nestjs/common';
-import { type JobOutcome, type JobState, isJobEnded, jobEnded, jobResult, readOutcomes } from '@das/contracts';
+import {
+  type JobOutcome,
+  type JobState,
+  type Problem,
+  isJobEnded,
+  jobEnded,
+  jobResult,
+  readOutcomes,
+} from '@das/contracts';
 import type { Cancel, Clock, JobId } from '@das/kernel';
-import { type ServiceBus, listen } from '@das/messaging';
+import { type ServiceBus, listen, toProblem } from '@das/messaging';
 import { BUS, CLOCK } from '@das/platform';
-import { StoreClient } from '@das/store-client';
+import { yieldTurn } from '@das/platform/basics';
+import { StoreClient, createUnknownJobFault } from '@das/store-client';
 import { apiLimits } from '../../shared/config.js';
 import { MetricsService } from '../../shared/metrics.service.js';
 
 /** The subscriptions outlast the last request by up to this time (ms), because the next one usually follows at once. */
 const lingerMs = 1_000;
+
+type WaitLine = JobOutcome | { readonly job: JobId; readonly problem: Problem; readonly result?: undefined };
 
 /** Collects the announced ends of the jobs of one request. */
 export class AnnouncedEnds implements Disposable {
@@ -35,7 +45,7 @@ export class AnnouncedEnds implements Disposable {
       while (open.size > 0 && !isOver) {
         if (this.#ends.size === 0) await new Promise<void>((resolve) => (this.#wake = resolve));
         // The ends of one commit share a write.
-        if (this.#ends.size < open.size) await setImmediate();
+        if (this.#ends.size < open.size) await yieldTurn();
         const ended = [...this.#ends.values()].filter(({ job }) => open.delete(job));
         this.#ends.clear();
         if (ended.length > 0) yield ended;
@@ -84,7 +94,7 @@ export class OutcomesService implements OnApplicationShutdown {
   }
 
   /**
-   * Yields each job once: when it has ended, or after `waitMs`. Omits unknown jobs, and with `owner` also the jobs of other users.
+   * Yields each job once: when it has ended, or after `waitMs`. With `owner`, the jobs of other users count as unknown.
    * Announcements may be lost, so it also polls the store.
    */
   async *follow(
@@ -92,12 +102,14 @@ export class OutcomesService implements OnApplicationShutdown {
     owner: string | undefined,
     waitMs: number,
     isGone: () => boolean,
-  ): AsyncGenerator<JobOutcome[], void> {
+  ): AsyncGenerator<WaitLine[], void> {
     const endAt = this.clock.monotonic() + waitMs;
     using ends = this.expect(given);
     let open = new Set(given);
     for (let pauseMs: number = apiLimits.endPollMs; open.size > 0 && !isGone(); pauseMs *= 2) {
       const { jobs } = (await this.store.ask(readOutcomes, { jobs: [...open], owner })).body;
+      const unknown = [...open.difference(new Set(jobs.map(({ job }) => job)))];
+      if (unknown.length > 0) yield unknown.map((job) => ({ job, problem: toProblem(createUnknownJobFault(job)) }));
       const leftMs = endAt - this.clock.monotonic();
       open = new Set(jobs.flatMap(({ job, state }) => (leftMs <= 0 || isJobEnded(state) ? [] : job)));
       if (open.size < jobs.length) yield jobs.filter(({ job }) => !open.has(job));
@@ -106,7 +118,7 @@ export class OutcomesService implements OnApplicationShutdown {
   }
 
   /** Yields the pages of a response. */
-  async *toPages(batches: AsyncIterable<readonly JobOutcome[]>): AsyncGenerator<Uint8Array, void> {
+  async *toPages(batches: AsyncIterable<readonly WaitLine[]>): AsyncGenerator<Uint8Array, void> {
     for await (const outcomes of batches) {
       const bytes = outcomes.reduce((sum, { result = '' }) => sum + Buffer.byteLength(result), 0);
       this.metrics.count('das_results_bytes_total', bytes);

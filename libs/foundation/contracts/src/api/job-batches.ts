@@ -30,8 +30,8 @@ export const submitJobs = defineRoute({
 
 export const waitForJobs = defineRoute({
   summary:
-    'Wait for several jobs. Each job gets one line, as soon as it has ended or the time has passed. A job that does not ' +
-    'exist gets no line. If a job has succeeded but its line has no `result`, get it from `/v1/jobs/{id}/results`.',
+    'Wait for several jobs. Each job gets one line, as soon as it has ended or the time has passed. If a job has ' +
+    'succeeded but its line has no `result`, get it from `/v1/jobs/{id}/results`. `/v1/jobs/{id}` has the reason of a failure.',
   http: 'POST /v1/job-batches/wait',
   scope: 'read',
   request: z.strictObject({
@@ -39,5 +39,7 @@ export const waitForJobs = defineRoute({
     waitMs: waitMs('the end of the jobs'),
   }),
   bodyBytesMax: 64 * 1024,
-  download: { 'application/x-ndjson': jobOutcomeSchema },
+  download: {
+    'application/x-ndjson': z.union([jobOutcomeSchema, z.object({ job: jobIdSchema, problem: problemSchema })]),
+  },
 });

@@ -2,7 +2,7 @@ import { HttpException, Inject, Injectable } from '@nestjs/common';
 import { Fault, type Problem } from '@das/contracts';
 import { LOGGER, type Logger, NEW_ID } from '@das/platform';
 import type { Request } from 'express';
-import { createInternalFault, toProblemDocument } from '../jobs/problem.js';
+import { createInternalFault, toProblemDocument } from './problem.js';
 
 /** Converts the errors of REST requests to problem documents. */
 @Injectable()
