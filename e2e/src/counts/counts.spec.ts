@@ -73,7 +73,7 @@ it('a small job that shares workers costs the recorded calls', async () => {
 it.each([
   ['a job of `pool.submit` with one item', 1, /./],
   // The commits of these jobs form groups by their timing.
-  ['the start of 25 such jobs', 25, /HTTP|create-job|free-slots|assign|job-changed|submission_keys/],
+  ['the start of 25 such jobs', 25, /HTTP|free-slots|WITH objects/],
 ])('%s costs the recorded calls', async (scenario, size, counted) => {
   const job = {
     code: script('def map(n):\n    return n\n'),
