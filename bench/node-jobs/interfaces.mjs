@@ -42,10 +42,8 @@ async function openNest() {
   OnJobEnded({ group: `bench-${bytes}` })(Handler.prototype, 'handle', method);
   class App {}
   Module({ imports: [DasModule.forRoot()], providers: [Handler] })(App);
-  const [app, { submit, close }] = [
-    await NestFactory.createApplicationContext(App, { logger: false }),
-    await openPool(),
-  ];
+  const app = await NestFactory.createApplicationContext(App, { logger: false });
+  const { submit, close } = await openPool();
   const run = async () => ((await getWait((await submit()).id).promise) === 'succeeded' ? bytes : undefined);
   return { run, close: () => Promise.all([app.close(), close()]) };
 }

@@ -1,6 +1,6 @@
 // @tier ci
 import { type JobView, api } from '@das/contracts';
-import type { Server } from '@das/supervisor';
+import type { Server } from '@das/embedded-servers';
 import { createTestFolder } from '@das/testing/folder';
 import { findRoles } from '../faults/work.js';
 import { type Order, counterForTests } from '../jobs/effects/counter.js';

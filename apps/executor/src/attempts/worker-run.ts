@@ -6,12 +6,10 @@ import { type Exit, drainEventLoop } from '@das/sandbox';
 import { throwIfStopped } from '@das/store-client';
 import {
   type EffectiveLimits,
-  type LanguageBinding,
   type PooledWorker,
   type RunResult,
   type ScriptFailure,
   combineLimits,
-  sharedIdleMs,
 } from '@das/workers';
 import { createLostFailure } from '../commands/command-failures.js';
 import type { AttemptServices } from './attempt-services.js';
@@ -22,38 +20,14 @@ import type { DivisionListener, PartRecall } from './parts/part-recall.js';
 import type { PartResults } from './parts/part-results.js';
 import { EarlyFinish } from './stopping/early-finish.js';
 import { WorkerStopper, splitGraceMs } from './stopping/worker-stopper.js';
-import type { WorkerLog, WorkerLogs } from './worker-logs.js';
+import type { WorkerLog } from './worker-logs.js';
+import { isExceeded, toBinding } from './worker-rules.js';
 
 interface RunListener {
   /** Called when the worker begins with the import or the part. */
   readonly onBegun: () => void;
   readonly onDivided: DivisionListener;
 }
-
-/** Returns the request for a worker of an attempt. */
-export const toBinding = (
-  { spec, assignment }: Pick<AttemptTask, 'spec' | 'assignment'>,
-  setup: WorkerSetup,
-  logs: WorkerLogs,
-): LanguageBinding => ({
-  ...setup.binding,
-  language: spec.language,
-  job: assignment.job,
-  generation: assignment.generation,
-  python: spec.options.python,
-  gpus: spec.options.gpus,
-  owner: spec.owner,
-  keepMs: spec.workerKey === undefined ? getOpenInput(spec)?.idleMs : sharedIdleMs,
-  // Only a failure in a reused worker causes a try beyond the retries of the job.
-  needsNewWorker: assignment.tries > spec.options.retries,
-  onRestarts: (cause) => logs.warnOfRestarts(assignment.job, cause),
-  // The worker of an attempt without a slot is as large as any other.
-  share: Math.min(1, assignment.slots || 1),
-});
-
-/** Returns whether a failure makes its worker unfit for other jobs. */
-export const isExceeded = ({ code, isExhausted }: ScriptFailure): boolean =>
-  code === 'ITEM_LIMIT' || code === 'ITEM_TIMEOUT' || isExhausted === true;
 
 /** The time in which an attempt has a worker: it acquires one, lets it import the script and run the items, and releases it. */
 export class WorkerRun {

@@ -1,6 +1,6 @@
-import { setImmediate } from 'node:timers/promises';
 import { Fault } from '@das/contracts';
 import { shareBatches } from '@das/kernel';
+import { yieldTurn } from '@das/platform/basics';
 
 /** Maximum number of tasks in one batch. A large batch shares the cost of a transaction, but increases the latency. */
 const batchMax = 256;
@@ -30,7 +30,7 @@ export class GroupCommit<T, R> {
   readonly #waiting = { tasks: 0, bytes: 0 };
   readonly #submit = shareBatches((batch: BatchTask<T>[]) => this.#start(batch), {
     // Node.js first handles all messages that have arrived together, so that they share a batch.
-    pause: setImmediate,
+    pause: yieldTurn,
     tasksMax: batchMax,
     size: { max: batchBytesMax, of: ({ bytes }) => bytes },
     getKey: ({ key }) => key,

@@ -58,14 +58,16 @@ function takeBatch<Task, Member extends { readonly task: Task }>(
   waiting: readonly Member[],
   { tasksMax = Infinity, size, getKey, mayJoin }: BatchRules<Task>,
 ): [Member[], Member[]] {
-  const [members, later]: [Member[], Member[]] = [[], []];
+  const members: Member[] = [];
+  const later: Member[] = [];
   const batch: Task[] = [];
   const keys = new Set<string>();
   let room = size?.max ?? Infinity;
   for (const [at, member] of waiting.entries()) {
     if (batch.length === tasksMax) return [members, later.concat(waiting.slice(at))];
     const { task } = member;
-    const [key, own] = [getKey?.(task), size?.of(task) ?? 0];
+    const key = getKey?.(task);
+    const own = size?.of(task) ?? 0;
     const isFree = key === undefined || !keys.has(key);
     const joins = batch.length === 0 || (isFree && own <= room && mayJoin?.(batch, task) !== false);
     if (key !== undefined) keys.add(key);

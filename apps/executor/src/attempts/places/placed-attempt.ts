@@ -20,7 +20,7 @@ import type { FailedImport } from '../script-loader.js';
 import { EarlyFinish } from '../stopping/early-finish.js';
 import { checkJobLimits } from '../stopping/job-limits.js';
 import { WorkerStopper } from '../stopping/worker-stopper.js';
-import { isExceeded } from '../worker-run.js';
+import { isExceeded } from '../worker-rules.js';
 import type { PlacedResult } from './place-request.js';
 import type { Request, SharedWorker } from './shared-worker.js';
 

@@ -11,7 +11,7 @@ import { WorkersService } from '../../workers/workers.service.js';
 import { ScriptLoader } from '../script-loader.js';
 import { WorkerStopper } from '../stopping/worker-stopper.js';
 import { WorkerLogs } from '../worker-logs.js';
-import { toBinding } from '../worker-run.js';
+import { toBinding } from '../worker-rules.js';
 import { type Request, SharedWorker } from './shared-worker.js';
 import { type GroupHost, type LoadedWorker, type OpenedWorker, type Opening, WorkerGroup } from './worker-group.js';
 

@@ -27,12 +27,14 @@ function createBuses() {
   let ids = 0;
   const connect = (node: string, role: NodeRole) => {
     const bus = hub.connect();
-    const [send, publish] = [bus.request.bind(bus), bus.publish.bind(bus)];
+    const send = bus.request.bind(bus);
+    const publish = bus.publish.bind(bus);
     bus.request = (message, options) => (sent.push(message), send(message, options));
     bus.publish = (message) => (sent.push(message), publish(message));
     return new TypedServiceBus(bus, { node: parseNodeId(node), service: 'test', role }, clock, () => `${ids++}`);
   };
-  const [receiver, sender] = [connect('receiver', 'control'), connect('sender', 'control')];
+  const receiver = connect('receiver', 'control');
+  const sender = connect('sender', 'control');
   const ask = (n: number, raw = '', node = sender.node, operation = echo) =>
     sender.request(operation, { node, n }, { node: receiver.node, raw: Buffer.from(raw), isBatched }).then(
       ({ body }) => body.text,
@@ -123,6 +125,7 @@ describe('batched announcements', () => {
     sender.publish(ended, { job: 'a' }, { isBatched });
     await flushPromises();
     const [{ subject, payload }] = sent as [BusMessage];
-    expect([subject, Buffer.from(payload).toString()]).toEqual(['das.v1.store.ended.of.a.sender', '{"job":"a"}']);
+    expect(subject).toBe('das.v1.store.ended.of.a.sender');
+    expect(Buffer.from(payload).toString()).toBe('{"job":"a"}');
   });
 });

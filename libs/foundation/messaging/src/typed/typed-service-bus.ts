@@ -122,7 +122,8 @@ export class TypedServiceBus implements ServiceBus {
         .publish({ subject: insertKey(ofAllKeys, key), envelope, payload })
         .catch((error: unknown) => this.#logUnsent(announcement.name, toFault(error)));
     };
-    const [key, traceparent] = [announcement.getKey?.(body), getTraceparent()];
+    const key = announcement.getKey?.(body);
+    const traceparent = getTraceparent();
     if (options.isBatched === true)
       return this.#pending.add(ofAllKeys, { key, json: JSON.stringify(body), traceparent }, send);
     this.#pending.flush();

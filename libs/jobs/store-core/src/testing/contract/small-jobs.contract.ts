@@ -17,7 +17,8 @@ const mayEndJob = { mayEndJob: true };
 
 /** Creates a job with one item and its own script, as the API does for a node with a free place. */
 function submit(s: Scenario, item: string, key: string, change: Partial<JobSpec> = {}) {
-  const [codeText, lines] = [`# ${item.length}\n`, `${item}\n`];
+  const codeText = `# ${item.length}\n`;
+  const lines = `${item}\n`;
   const spec = createJobSpec({ input: { kind: 'blocks' }, code: sha256(codeText), ...change });
   const input = { items: 1, block: { no: 0, from: 0, to: 1, digest: sha256(lines) } };
   const keyed = { owner: 'ann', key, digest: sha256(item) };
@@ -43,7 +44,8 @@ export function smallJobRules(given: NewScenario): void {
         const { raw } = await s.store.readItems({ job, generation: 1, from: 0, to: 1 });
         const script = await s.store.readBlob({ digest: created[at]!.job.spec.code, chunk: 0 });
         const { events } = await s.store.readEvents({ job, after: 0, limit: 10 });
-        expect([decodeText(raw), decodeText(script.raw)]).toEqual([`${items[at]}\n`, `# ${items[at]!.length}\n`]);
+        expect(decodeText(raw)).toBe(`${items[at]}\n`);
+        expect(decodeText(script.raw)).toBe(`# ${items[at]!.length}\n`);
         expect(events).toMatchObject(['running', 'succeeded'].map((state) => ({ event: { job, state } })));
         expect(await s.readOutput(job)).toBe(`${at}\n`);
       }
@@ -89,7 +91,8 @@ export function smallJobRules(given: NewScenario): void {
         { job: jobs[2], state: 'succeeded' },
         { job: jobs[3], state: 'running' },
       ]);
-      expect([await read(), await read('bob')]).toEqual([await read('ann'), []]);
+      expect(await read()).toEqual(await read('ann'));
+      expect(await read('bob')).toEqual([]);
     });
   });
 }
