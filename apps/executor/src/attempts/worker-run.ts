@@ -1,4 +1,4 @@
-import { getOpenInput, graceMsDefault } from '@das/contracts';
+import { graceMsDefault } from '@das/contracts';
 import { type WorkerSetup, noMask } from '@das/environments';
 import type { Commit } from '@das/executor-core';
 import { withSpan } from '@das/platform';
