@@ -353,7 +353,9 @@ describe('an attempt that ends with an error', () => {
     const assignments = [toAssignment('gather'), toAssignment('main')];
     shell.assign({ leaderRef: { term: 1 }, spec: createSpec(), assignments } as never);
     await shell.attempts.waitUntilIdle();
-    expect(publish.mock.calls).toMatchObject(assignments.map(() => [expect.anything(), { outcome }]));
+    expect(publish.mock.calls).toMatchObject(
+      assignments.map(() => [expect.anything(), { outcome }, { isBatched: false }]),
+    );
     expect(shell.attempts.list()).toEqual([]);
   });
 });

@@ -38,7 +38,7 @@ describe('the announcement of stored blocks', () => {
 });
 
 describe('the notification of a new job', () => {
-  const spec = { job };
+  const spec = { job, options: {} };
   const record = (state: string) => ({ spec, state, generation: 1 }) as unknown as JobRecord;
 
   function setup(reply: { job: JobRecord; existed: boolean }) {

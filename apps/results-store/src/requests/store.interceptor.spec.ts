@@ -77,6 +77,6 @@ describe.each(operations)('%s', (name, operation) => {
     run.mockImplementation((_operation, _request, _sender, next) => next());
     await started.request(operation, request, raw, 'worker-1');
     expect(perform).toHaveBeenCalled();
-    expect(announce.mock.calls).toEqual([[listAnnouncements(operation, request, reply), raw]]);
+    expect(announce.mock.calls).toEqual([[listAnnouncements(operation, request, reply), raw, false]]);
   });
 });
