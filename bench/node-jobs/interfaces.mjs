@@ -17,9 +17,11 @@ const callers = 50;
 const itemsPerSlot = 50;
 const item = 'x'.repeat(bytes);
 const execute = async (program, ...args) => (await promisify(execFile)(program, args)).stdout;
-const { DAS_URL, DAS_TOKEN, NATS_URL } = parseEnv(
-  await execute('sh', '-c', 'eval "$(das env)" && env | grep -E "^(DAS_URL|DAS_TOKEN|NATS_URL)="'),
-);
+const {
+  DAS_URL,
+  DAS_TOKEN: token,
+  NATS_URL,
+} = parseEnv(await execute('sh', '-c', 'eval "$(das env)" && env | grep -E "^(DAS_URL|DAS_TOKEN|NATS_URL)="'));
 const code = { filename: 'length.py', text: readFileSync('length.py', 'utf8') };
 const submission = JSON.stringify({ code, input: { items: [item] }, shareWorkers: true, itemsPerSlot });
 
@@ -56,13 +58,13 @@ const interfaces = {
   NestJS: openNest,
   REST() {
     const agent = new Agent({ keepAlive: true });
-    const options = { agent, method: 'POST', headers: { authorization: `Bearer ${DAS_TOKEN}` } };
+    const options = { agent, method: 'POST', headers: { authorization: `Bearer ${token}` } };
     const url = `${DAS_URL.split(',')[0]}/v1/jobs?wait=60s&results=1`;
     const post = () => new Promise((done, fail) => request(url, options, done).on('error', fail).end(submission));
     return { run: async () => Number(await text(await post())), close: () => agent.destroy() };
   },
   async NATS() {
-    const nats = await connectNats({ servers: NATS_URL.split(','), token: DAS_TOKEN });
+    const nats = await connectNats({ servers: NATS_URL.split(','), token });
     const ask = (what, body) => nats.request(`das.v1.jobs.${what}.bench`, body, { timeout: 70_000 });
     const run = async () => {
       const { id } = (await ask('submit', submission)).json();

@@ -11,12 +11,20 @@ from .channel import Closed
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable
-    from typing import Any
+    from typing import Any, Protocol
 
     from das_sandbox.json_types import JsonObject
 
-    from .channel import Channel
-    from .placed_item import PlacedItem
+    class Requester(Protocol):
+        """The channel of the worker, or an item in a place."""
+
+        @property
+        def ours(self) -> bool: ...
+
+        def tell(self, question: JsonObject) -> int: ...
+
+        def ask(self, question: JsonObject) -> JsonObject: ...
+
 
 NAME = re.compile(r'[A-Za-z0-9][A-Za-z0-9._:-]{0,127}\Z')
 TTL_S = (0.1, 3600)
@@ -44,7 +52,7 @@ class Locks:
     """The locks of the running part. `run` increases with every part. So a lock object of an earlier part cannot
     release a lock of a later part."""
 
-    def __init__(self, channel: Channel | PlacedItem) -> None:
+    def __init__(self, channel: Requester) -> None:
         self.channel = channel
         self.run = 0
         self.running = False

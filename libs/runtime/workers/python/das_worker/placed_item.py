@@ -33,7 +33,7 @@ class PlacedItem(Started):
         super().__init__(head['id'])
         self.head = head
         self.value: object = None
-        self.values = {
+        self.values: dict[str, Any] = {
             'job': head['job'],
             'context': head.get('context', {}),
             'part': head['part'],

@@ -15,12 +15,19 @@ from .records import Records
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable, Collection
+    from typing import Any, Protocol
 
     from .journal import Journal
     from .locks import Locks
     from .output_folder import OutputFolder
-    from .placed_item import PlacedItem
     from .started import Started
+
+    class Placed(Protocol):
+        """The facts of an item in a place that scripts can read."""
+
+        values: dict[str, Any]
+        is_cancelled: bool
+
 
 FILE = '.das-progress'
 NO_ITEM = 2**64 - 1
@@ -75,7 +82,7 @@ class State:
         executor would then commit the result of an item that has returned early."""
         return self._ours and self.view[2] >= CANCEL
 
-    def find_placed(self) -> PlacedItem | None:
+    def find_placed(self) -> Placed | None:
         """Returns the item in a place to which the running code belongs. `Places` replaces this method and the next."""
         return None
 
