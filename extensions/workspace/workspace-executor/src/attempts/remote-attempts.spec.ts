@@ -61,9 +61,10 @@ describe('a take-back', () => {
     expect(publish.mock.calls).toEqual([]);
     expect(shell.attempts.list()).toHaveLength(1);
     await exit();
-    expect(publish.mock.calls).toEqual([[expect.anything(), expect.objectContaining({ isTakenBack: true })]]);
+    const reports = publish.mock.calls.map(([, report]) => report);
+    expect(reports).toEqual([expect.objectContaining({ isTakenBack: true })]);
     // The job would count the items as repeated.
-    expect(publish.mock.calls).not.toEqual([[expect.anything(), expect.objectContaining({ mayHaveEffects: true })]]);
+    expect(reports).not.toEqual([expect.objectContaining({ mayHaveEffects: true })]);
     expect(shell.attempts.list()).toEqual([]);
   });
 
