@@ -5,7 +5,6 @@ import { jobIdSchema } from '../values/ids.js';
 import { limits } from '../values/limits.js';
 import { defineRoute } from './define.js';
 import { text, waitMs } from './fields.js';
-import { submitJobOverNats } from './submissions.js';
 
 const submittedSchema = z
   .object({ job: jobViewSchema.optional(), problem: problemSchema.optional() })
@@ -21,9 +20,9 @@ export const submitJobs = defineRoute({
   scope: 'submit',
   request: z.strictObject({ waitMs: waitMs('the end of the jobs') }),
   upload: {
-    'application/x-ndjson': submitJobOverNats.request.extend({
-      traceparent: text.optional().describe('W3C trace context; the trace of the job continues it'),
-    }),
+    'application/x-ndjson': text.describe(
+      'On each line, the JSON body of `POST /v1/jobs`. It can also have the fields `idempotencyKey` and `traceparent`',
+    ),
   },
   download: { 'application/x-ndjson': z.union([submittedSchema, jobOutcomeSchema]) },
 });
