@@ -1,4 +1,4 @@
-// Reads and changes CHANGELOG.md. People write its lines, so a release only moves them.
+// Reads and changes CHANGELOG.md. A release only moves its lines, and generates none.
 
 const unreleased = 'Unreleased';
 

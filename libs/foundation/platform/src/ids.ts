@@ -1,10 +1,7 @@
 import { randomBytes, randomFillSync, randomUUID } from 'node:crypto';
 
 const idBytes = 16;
-/**
- * Random bytes for many IDs. One system call fills this buffer. A system call for each ID would be slower (measured: 1.3 µs per ID instead
- * of 0.2 µs).
- */
+/** Random bytes for many IDs. One system call fills this buffer, because a system call for each ID would be several times slower. */
 const pool = Buffer.alloc(idBytes * 256);
 let used = pool.length;
 
