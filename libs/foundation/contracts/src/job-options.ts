@@ -148,7 +148,7 @@ export const jobOptionsSchema = z.strictObject({
     flag: '--set retry-delay',
     unit: 'duration',
     group: 'failures',
-    help: 'pause before the first retry, which doubles with each retry',
+    help: 'pause before the first retry, which doubles with each retry up to a day, and varies by 20 % for each job and item',
     fallback: 'none, then 1s, 2s, up to 60s',
     needs: 'repeatable',
   }),

@@ -87,8 +87,8 @@ export const limits = {
   keyOwnerChars: 128,
   timeoutMsMax: 24 * 3600 * 1000,
   deadlineMsMax: 30 * 24 * 3600 * 1000,
-  /** Longest pause before a retry (ms), unless the script requests a longer one with `das.Retry`. */
-  retryDelayMsMax: 600_000,
+  /** Longest pause before a retry (ms), apart from its jitter. The pause stops doubling here. */
+  retryDelayMsMax: 24 * 3600 * 1000,
   /** Longest pause before a retry that a script can request with `das.Retry` (ms). */
   retryAfterMsMax: 24 * 3600 * 1000,
   messageChars: 4_000,

@@ -293,3 +293,17 @@ it.each([
   expect(decision).toHaveProperty('settled.0.attempts.0.endedAt', at);
   expect(decision).toHaveProperty('children.0.attempts.0.startedAt', at);
 });
+
+it('gives the same item of different jobs different pauses before its retry', () => {
+  const table = new Table();
+  table.cutNext(1);
+  table.save({ attempts: [[table.open[0]!.part, 1, 0]] });
+  const part = table.open[0]!;
+  const failed = createRequest(part, 1, ['failed']);
+  const pauses = Array.from({ length: 100 }, (_, number) => {
+    const request = { ...failed, attempt: { ...failed.attempt, job: parseJobId(`job-${number}`) } };
+    const decision = decideCommit({ job: { ...table.facts, retryDelayMs: 100_000 }, part, request, now: 0 });
+    return decision.outcome === 'committed' ? decision.children[0]!.notBefore! : NaN;
+  });
+  expect(new Set(pauses.map((ms) => Math.floor(ms / 10_000)))).toEqual(new Set([8, 9, 10, 11]));
+});

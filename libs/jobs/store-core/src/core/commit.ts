@@ -288,8 +288,9 @@ function createChildren(job: JobFacts, part: StoredPart, request: CommitRequest,
   return [
     ...again.map(({ item, retry }) => {
       const child = createPart(part.kind, item, item + 1, part.tries + 1, request.node);
+      const seed = `${request.attempt.job} ${child.part}`;
       const pauseMs =
-        typeof retry === 'number' ? retry : getRetryDelayMs(job.retryDelayMs ?? undefined, child.tries, child.part);
+        typeof retry === 'number' ? retry : getRetryDelayMs(job.retryDelayMs ?? undefined, child.tries, seed);
       return {
         ...child,
         ...(pauseMs > 0 && { notBefore: now + pauseMs }),

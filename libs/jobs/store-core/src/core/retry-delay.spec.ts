@@ -1,10 +1,11 @@
 import { getRetryDelayMs } from './retry-delay.js';
 
+const hourMs = 3_600_000;
 const within = (ms: number) => [ms * 0.8, ms * 1.2] as const;
 
 describe('the pause before a retry', () => {
   it.each([
-    ['doubles from the given time up to 10 min', 10_000, [10_000, 20_000, 40_000, 80_000, 160_000, 320_000, 600_000]],
+    ['doubles from the given time up to a day', 5 * hourMs, [5, 10, 20, 24, 24].map((hours) => hours * hourMs)],
     ['is 0, 1, 2, 4 … 60 s by default', undefined, [0, 1_000, 2_000, 4_000, 8_000, 16_000, 32_000, 60_000, 60_000]],
   ])('%s, each ± 20 %%', (_rule, first, expected) => {
     for (const [i, ms] of expected.entries()) {

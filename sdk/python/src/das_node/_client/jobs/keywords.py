@@ -39,8 +39,9 @@ class Options(TypedDict, total=False):
         write: Folders of the nodes that a sandbox, or a command that uses the programs of a host, may read, write
             and create (default: none; in other jobs, all that you may write).
         retries: Number of retries of a call after an error, a crash or a timeout (0 to 100; default: none).
-        retry_delay: Pause before the first retry, which doubles with each retry (a number of seconds; 0 to 600;
-            default: the first retry starts at once, and later pauses grow from 1 to 60 seconds).
+        retry_delay: Pause before the first retry, which doubles with each retry up to a day, and varies by 20 % for
+            each job and call (a number of seconds; 0 to 86400; default: the first retry starts at once, and later
+            pauses grow from 1 to 60 seconds).
         call_timeout: Time after which a call is stopped with `CallTimeout` if it has neither ended nor called
             `worker.progress()`. Each `worker.progress()` starts this time again (a number of seconds; 0.1 to 86400;
             default: none).
