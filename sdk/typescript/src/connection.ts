@@ -4,6 +4,7 @@ import type { Cancel, Clock } from '@das/kernel';
 import { SystemClock } from '@das/platform/clock';
 import { ClusterJob } from './cluster-job.js';
 import type { CodeFacts } from './hints.js';
+import type { AnyIterable } from './items.js';
 import { Job } from './job.js';
 import {
   type JobRequest,
@@ -16,6 +17,7 @@ import {
 import type { OpenPool } from './pool/caller.js';
 import type { Envelope } from './pool/job-format.js';
 import type { PoolSource } from './pool/worker-script.js';
+import type { Lines } from './submission.js';
 import type { ConnectOptions, PoolOptions } from './types.js';
 import { markUncertain } from './uncertain-submission.js';
 
@@ -57,6 +59,11 @@ export class Connection extends ClusterClient {
   /** Keeps the program alive until the returned function is called. Only Node.js needs this. A clean-up never starts a stopped cluster. */
   hold(_purpose: HoldPurpose = 'call'): Cancel {
     return () => undefined;
+  }
+
+  /** Reads all items before the submission, so that an input that fails leaves no job. @throws the errors of `lines`. */
+  keepLines(lines: AnyIterable<string>): Promise<Lines> {
+    return Array.fromAsync(lines);
   }
 
   /**

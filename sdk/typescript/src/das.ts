@@ -1,12 +1,12 @@
 import { requireSameResults } from './code.js';
 import type { Connection } from './connection.js';
 import { EndedJobs, type EndedJobsOptions } from './ended-jobs.js';
-import { checkJsonOptions, readItems, toLine } from './items.js';
+import { checkJsonOptions, convertItems, toLine } from './items.js';
 import type { Job } from './job.js';
 import { mapItems } from './map.js';
-import { type Launch, type StartedJob, abandonIfAborted } from './launcher.js';
+import { type Launch, type StartedJob, abandonIfAborted, isText } from './launcher.js';
 import { type AnyFunction, FunctionPool, Pool } from './pool/pool.js';
-import { checkKey } from './submission.js';
+import { checkKey, freeLines } from './submission.js';
 import type {
   JsonCode,
   MapOptions,
@@ -148,12 +148,19 @@ export class Das {
   ): Promise<StartedJob & { readonly launch: Launch | undefined }> {
     checkJsonOptions(launch.options);
     checkKey(launch.key);
-    const lines = items === undefined ? undefined : await readItems(items, toLine, signal);
-    const whole = { ...launch, options: { ...requireSameResults(launch.code), ...launch.options }, lines };
-    const started = await this.#connection.launch(whole, signal);
-    await abandonIfAborted(this.#connection, started, launch.key, signal);
-    if (launch.lifetime === 'detached') await started.finish();
-    // Only the retry of a workspace job needs the items again.
-    return { ...started, launch: started.facts.isSandboxed ? undefined : whole };
+    const connection = this.#connection;
+    const lines = items === undefined ? undefined : await connection.keepLines(convertItems(items, toLine, signal));
+    let kept: Launch | undefined;
+    try {
+      const whole = { ...launch, options: { ...requireSameResults(launch.code), ...launch.options }, lines };
+      const started = await abandonIfAborted(connection, await connection.launch(whole, signal), launch.key, signal);
+      if (launch.lifetime === 'detached') await started.finish();
+      // Only the retry of a workspace job needs the items again.
+      const isSandboxed = isText(launch.code) ? launch.options.sandbox !== false : started.facts.isSandboxed;
+      if (launch.lifetime === 'detached' && isSandboxed !== true) kept = whole;
+      return { ...started, launch: kept };
+    } finally {
+      if (kept === undefined) await freeLines(lines);
+    }
   }
 }

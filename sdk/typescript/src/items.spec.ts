@@ -1,5 +1,7 @@
 import { Readable } from 'node:stream';
-import { checkJsonOptions, readItems, toLine } from './items.js';
+import { checkJsonOptions, convertItems, toLine } from './items.js';
+
+const readItems = async (...args: Parameters<typeof convertItems<string>>) => Array.fromAsync(convertItems(...args));
 
 describe('the items of a job', () => {
   const { signal } = new AbortController();

@@ -8,22 +8,28 @@ import { getTag } from './pool/records.js';
 const lossyKind =
   /^(?:(?:Weak)?(?:Map|Set)|Promise|RegExp|Error|Blob|File|DataView|\w*ArrayBuffer|\w+Array|\w*Generator|.* Iterator)$/;
 
-/** Converts all items. Reads a synchronous input before it returns. @throws TypeError if it is not iterable; the errors of `convert`. */
-export async function readItems<Converted>(
-  items: Iterable<unknown> | AsyncIterable<unknown>,
+export type AnyIterable<T> = Iterable<T> | AsyncIterable<T>;
+
+/**
+ * Converts a synchronous input at once, because the caller may then change it. Converts an asynchronous one while the result is read.
+ * @throws TypeError if the input is not iterable; the errors of `convert`.
+ */
+export function convertItems<Converted>(
+  items: AnyIterable<unknown>,
   convert: (item: unknown, index: number) => Converted,
   signal: AbortSignal,
-): Promise<Converted[]> {
+): AnyIterable<Converted> {
   const input = Object(items) as object;
   if (Symbol.iterator in input) return Array.from(items as Iterable<unknown>, convert);
   if (!(Symbol.asyncIterator in input))
     throw new TypeError(`the items must be an array or another iterable, but their type is ${getTag(items)}`);
-  const converted: Converted[] = [];
-  for await (const item of items) {
-    signal.throwIfAborted();
-    converted.push(convert(item, converted.length));
-  }
-  return converted;
+  return (async function* () {
+    let index = 0;
+    for await (const item of items) {
+      signal.throwIfAborted();
+      yield convert(item, index++);
+    }
+  })();
 }
 
 /** Returns an item as JSON. @throws ItemError if JSON cannot express it, or it is too large. */

@@ -4,7 +4,7 @@ import type { CodeFacts } from './hints.js';
 import type { WorkerGaps } from './pool/guards/guard-worker.js';
 import { getTag } from './pool/records.js';
 import type { Secrets } from './pool/secrets.js';
-import { createSubmission } from './submission.js';
+import { type Lines, createSubmission } from './submission.js';
 import type { Code, PlaceOptions, Script } from './types.js';
 
 /** A script in CommonJS that this package writes. */
@@ -26,8 +26,7 @@ export interface Launch {
       readonly input?: object;
       readonly idempotencyScope?: 'input';
     };
-  /** The items, each as JSON. */
-  readonly lines?: readonly string[] | undefined;
+  readonly lines?: Lines | undefined;
   /** A detached job continues without this program, and the others end with it. Nothing remains of a session, so it has no `das retry`. */
   readonly lifetime: 'session' | 'attached' | 'detached';
   /** The caller's idempotency key. With it, the job can be an earlier one, on which others rely. */

@@ -4,16 +4,38 @@ import { hasTrait, idempotencyKeyPattern } from '@das/contracts';
 import { toSubmittedCode } from './code.js';
 import type { Script } from './types.js';
 
+/** Lines in a temporary file, each with its line break. */
+export interface SpooledLines {
+  readonly bytes: number;
+  /** A chunk is valid only until the caller asks for the next one. */
+  read(): AsyncIterable<Uint8Array>;
+  close(): Promise<void>;
+}
+
+/** The items of a submission, each as JSON. */
+export type Lines = readonly string[] | SpooledLines;
+
+export const isSpooled = (lines: Lines | undefined): lines is SpooledLines => lines !== undefined && 'read' in lines;
+
+/** Call it when no request needs the lines any more. Never rejects. */
+export async function freeLines(lines: Lines | undefined): Promise<void> {
+  if (isSpooled(lines)) await lines.close();
+}
+
+/** A form whose last part is empty, and the content of that part. `FormData` itself can hold only what is in memory. */
+export class FormWithInput {
+  constructor(
+    readonly form: FormData,
+    readonly input: SpooledLines,
+  ) {}
+}
+
 /**
- * Returns the body of a submission: JSON, or a form if it has items or files. `lines` are the items, each as JSON. They are a part of the
+ * Returns the body of a submission: JSON, or a form if it has items or files. The items are a part of the
  * form, because the JSON of a submission has room for only a few.
  * @throws TypeError if the code cannot be sent.
  */
-export function createSubmission(
-  options: object,
-  code: Script | ((...args: never) => unknown),
-  lines?: readonly string[],
-): object {
+export function createSubmission(options: object, code: Script | ((...args: never) => unknown), lines?: Lines): object {
   return assembleSubmission(options, packCode(code), lines);
 }
 
@@ -24,20 +46,17 @@ export interface PackedCode {
 }
 
 /** Like {@link createSubmission}, for code that is packed already. */
-export function assembleSubmission(
-  options: object,
-  { fields, archive }: PackedCode,
-  lines?: readonly string[],
-): object {
-  if (archive === undefined && lines !== undefined && isSmallSharingJob(options, lines))
+export function assembleSubmission(options: object, { fields, archive }: PackedCode, lines?: Lines): object {
+  if (archive === undefined && lines !== undefined && !isSpooled(lines) && isSmallSharingJob(options, lines))
     return { ...options, code: fields, input: { items: lines.map((line): unknown => JSON.parse(line)) } };
   const spec = { ...options, code: fields, ...(lines && { input: { format: 'ndjson' } }) };
   if (lines === undefined && archive === undefined) return spec;
   const form = new FormData();
   form.append('spec', JSON.stringify(spec));
   if (archive) form.append('code', archive, 'code.zip');
-  if (lines) form.append('input', new Blob([lines.map((line) => `${line}\n`).join('')]), 'items.ndjson');
-  return form;
+  const text = isSpooled(lines) ? '' : lines?.map((line) => `${line}\n`).join('');
+  if (text !== undefined) form.append('input', new Blob([text]), 'items.ndjson');
+  return isSpooled(lines) ? new FormWithInput(form, lines) : form;
 }
 
 /** Maximum length of the items that travel in the JSON of a submission (characters). */

@@ -5,12 +5,14 @@ import { type Cancel, getErrorMessage } from '@das/kernel';
 import { SystemClock, readEnvironment, requestHttp, unlessAborted } from '@das/platform/basics';
 import { Connection, type HoldPurpose } from '../connection.js';
 import { WorkspaceError } from '../errors.js';
+import type { AnyIterable } from '../items.js';
 import type { JobRequest, Launch, StartedJob } from '../launcher.js';
 import type { OpenPool } from '../pool/caller.js';
 import type { Envelope } from '../pool/job-format.js';
 import { openValue } from '../pool/job-values.js';
 import { loadObject } from '../pool/objects.js';
 import type { PoolSource } from '../pool/worker-script.js';
+import { FormWithInput, type Lines } from '../submission.js';
 import type { ConnectOptions, PoolOptions } from '../types.js';
 import { type Env, findCluster, mayStartCluster } from './discovery.js';
 import { JobBatches } from './job-batches.js';
@@ -18,6 +20,7 @@ import { KeepAlive } from './keep-alive.js';
 import { NodeLauncher } from './node-launcher.js';
 import { OpenPools } from './open-pools.js';
 import { readProcessContext } from './process-context.js';
+import { encodeForm, spoolLines } from './spool.js';
 
 /** Finds a cluster, and connects to it. @throws NoClusterError, ProblemError; TypeError for an invalid option. */
 export async function openConnection(options: ConnectOptions): Promise<Connection> {
@@ -74,14 +77,22 @@ class NodeConnection extends Connection {
     return this.#holds[purpose].hold();
   }
 
+  override keepLines(lines: AnyIterable<string>): Promise<Lines> {
+    return spoolLines(lines);
+  }
+
   override launch(launch: Launch, signal: AbortSignal): Promise<StartedJob> {
     return this.#launcher.launch(launch, readProcessContext(), signal);
   }
 
   /** The jobs of a pool that have their items inline share requests. */
-  protected override sendSubmission(request: JobRequest, signal: AbortSignal): Promise<JobView> {
+  protected override async sendSubmission(request: JobRequest, signal: AbortSignal): Promise<JobView> {
     const sendAlone = (): Promise<JobView> => super.sendSubmission(request, signal);
     const { body, key: idempotencyKey, headers } = request;
+    if (body instanceof FormWithInput) {
+      const { type, ...encoded } = await encodeForm(body);
+      return super.sendSubmission({ ...request, ...encoded, headers: { ...headers, 'content-type': type } }, signal);
+    }
     const { shareWorkers, code, input } = body as {
       shareWorkers?: true;
       code?: Partial<Record<'bundle' | 'text', string>>;

@@ -27,8 +27,8 @@ export async function readIntoBlob(chunks: Iterable<Uint8Array> | AsyncIterable<
 }
 
 /** A body that is not in memory. It has only what `requestHttp` uses. `openAsBlob` of Node.js would need a file with a name. */
-class StreamedBlob extends Blob {
-  constructor(object: LocalObject) {
+export class StreamedBlob extends Blob {
+  constructor(object: Pick<LocalObject, 'bytes' | 'read'>) {
     super([]);
     async function* copyChunks(): AsyncGenerator<Uint8Array, void> {
       for await (const chunk of object.read()) yield Buffer.from(chunk);

@@ -10,6 +10,7 @@ import { assembleSubmission } from '../submission.js';
 import type { Env } from './discovery.js';
 import { ManifestWriter } from './manifest-writer.js';
 import { type ProcessContext, resolveIncludes, selectVariables } from './process-context.js';
+import { readBatches } from './spool.js';
 import { describeWorkspaceCode } from './workspace-code.js';
 import type { Warn } from './warnings.js';
 
@@ -68,7 +69,7 @@ export class WorkspaceJobs {
         ...nameWorkspace(launch, processContext),
       };
       const body = launch.retryOf === undefined ? assembleSubmission(spec, { fields: submitted }, launch.lines) : spec;
-      await grant({ items: launch.lines ?? [] });
+      for await (const items of readBatches(launch.lines ?? [])) await grant({ items });
       const { id, workspace } = await submit(body, headers);
       // An idempotency key can return an earlier job, which has its own manifest.
       const isEarlier = workspace !== toWorkspaceId(key);

@@ -2,6 +2,7 @@
 import { limits } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import { ItemError } from '../errors.js';
+import type { AnyIterable } from '../items.js';
 import type { Envelope } from './job-format.js';
 import { toPlainJson } from './job-values.js';
 import { type EncodedValue, encodeValue } from './values.js';
@@ -25,23 +26,35 @@ export function encodeItem(item: unknown, index: number): EncodedItem {
   }
 }
 
-/** Stores the large parts of the items. Returns the lines, and the digests that they name. @throws RangeError; the errors of `store`. */
-export async function storeItems(
-  items: readonly EncodedItem[],
+/**
+ * Yields the line of each item, after it has stored the large parts of the item. Adds their digests to `objects`.
+ * @throws RangeError; the errors of `items` and `store`.
+ */
+export async function* storeItems(
+  items: AnyIterable<EncodedItem>,
   store: (bytes: Uint8Array) => Promise<string>,
-): Promise<{ readonly lines: string[]; readonly objects: string[] }> {
-  const count = items.reduce((sum, item) => sum + (typeof item === 'string' ? 0 : countObjects(item)), 0);
-  if (count > limits.objectsPerSubmissionMax)
-    throw new RangeError(
-      `the items have ${count} values above 128 KiB, but a job can have only ${limits.objectsPerSubmissionMax}; divide the items among several jobs`,
-    );
-  const objects = new Set<string>();
+  objects: Set<string>,
+): AsyncGenerator<string, void> {
   const storeObject = async (bytes: Uint8Array): Promise<string> => {
     const digest = await store(bytes);
     objects.add(digest);
     return digest;
   };
-  const lines: string[] = [];
-  for (const item of items) lines.push(typeof item === 'string' ? item : toLine(await storeValue(item, storeObject)));
-  return { lines, objects: [...objects] };
+  // An array is refused before its first upload.
+  if (Array.isArray(items)) checkCount((items as EncodedItem[]).reduce((sum, item) => sum + countLarge(item), 0));
+  let count = 0;
+  for await (const item of items) {
+    count += countLarge(item);
+    checkCount(count);
+    yield typeof item === 'string' ? item : toLine(await storeValue(item, storeObject));
+  }
+}
+
+const countLarge = (item: EncodedItem): number => (typeof item === 'string' ? 0 : countObjects(item));
+
+function checkCount(count: number): void {
+  if (count > limits.objectsPerSubmissionMax)
+    throw new RangeError(
+      `the items have at least ${count} values above 128 KiB, but a job can have only ${limits.objectsPerSubmissionMax}; divide the items among several jobs`,
+    );
 }

@@ -3,7 +3,7 @@ import { deserialize, serialize } from 'node:v8';
 import * as fc from 'fast-check';
 import { limits } from '@das/contracts';
 import { registerClass } from './classes.js';
-import { encodeItem, storeItems } from './job-items.js';
+import { type EncodedItem, encodeItem, storeItems } from './job-items.js';
 import { openValue } from './job-values.js';
 import { toTarget } from './targets.js';
 import { decodeValue, encodeValue } from './values.js';
@@ -17,7 +17,12 @@ function put(bytes: Uint8Array): Promise<string> {
   return Promise.resolve(digest);
 }
 
-const toLine = async (item: unknown) => (await storeItems([encodeItem(item, 0)], put)).lines.join();
+async function storeAll(items: readonly EncodedItem[], store: typeof put) {
+  const digests = new Set<string>();
+  const lines = await Array.fromAsync(storeItems(items, store, digests));
+  return { lines, objects: [...digests] };
+}
+const toLine = async (item: unknown) => (await storeAll([encodeItem(item, 0)], put)).lines.join();
 const das: WorkerApi = {
   attempt: 1,
   context: { poolJob: { name: 'echo' } },
@@ -82,7 +87,7 @@ describe('an item or a result of `Pool.submit`', () => {
 
   it('becomes an object if it does not fit into an item', async () => {
     const large = ['é'.repeat(limits.itemBytesMax / 2), Buffer.alloc(200_000, 1)];
-    const { lines, objects: named } = await storeItems([...large, large[1]].map(encodeItem), put);
+    const { lines, objects: named } = await storeAll([...large, large[1]].map(encodeItem), put);
     expect(named).toHaveLength(2);
     const opened = await Promise.all(lines.map((line) => openValue(JSON.parse(line), 'item', load)));
     expect(opened[0] === large[0] && (opened[2] as Buffer).equals(large[1] as Buffer)).toBe(true);
@@ -95,7 +100,7 @@ describe('an item or a result of `Pool.submit`', () => {
   it('is not uploaded if the job would have too many objects', async () => {
     const store = jest.fn();
     const items = Array(limits.objectsPerSubmissionMax + 1).fill(encodeItem(Buffer.alloc(200_000), 0));
-    await expect(storeItems(items, store)).rejects.toThrow('divide the items among several jobs');
+    await expect(storeAll(items, store)).rejects.toThrow('divide the items among several jobs');
     expect(store).not.toHaveBeenCalled();
   });
 });

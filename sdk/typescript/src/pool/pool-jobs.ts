@@ -1,9 +1,9 @@
 import { optionsWith } from '@das/contracts';
 import type { Connection } from '../connection.js';
-import { checkJsonOptions, readItems } from '../items.js';
+import { checkJsonOptions, convertItems } from '../items.js';
 import type { Job } from '../job.js';
 import { type Launch, type StartedJob, abandonIfAborted } from '../launcher.js';
-import { checkKey } from '../submission.js';
+import { checkKey, freeLines } from '../submission.js';
 import type { PoolSubmitOptions } from '../types.js';
 import type { Submitter } from './caller.js';
 import type { JobContext } from './job-format.js';
@@ -64,16 +64,18 @@ export class PoolJobs implements Submitter {
   ): Promise<Job> {
     const { connection } = this;
     const callerContext = captureContext();
-    const encoded = await readItems(items, encodeItem, signal);
-    const { lines, objects } = await storeItems(encoded, (bytes) => storeObject(connection, bytes, signal));
+    const objects = new Set<string>();
+    const store = (bytes: Uint8Array): Promise<string> => storeObject(connection, bytes, signal);
+    const lines = await connection.keepLines(storeItems(convertItems(items, encodeItem, signal), store, objects));
     const context: JobContext = { poolJob: { name, pool: this.identity } };
     const options = {
       ...omitUndefined({ ...given, callerContext }),
       context,
-      ...(objects.length > 0 && { objects }),
+      ...(objects.size > 0 && { objects: [...objects] }),
       ...sameInput,
     };
-    const started = await abandonIfAborted(connection, await this.launch({ options, lines, key }, signal), key, signal);
+    const launched = await this.launch({ options, lines, key }, signal).finally(() => freeLines(lines));
+    const started = await abandonIfAborted(connection, launched, key, signal);
     await started.finish();
     return connection.openJob(started.id, { ...started.facts, isPoolJob: true });
   }

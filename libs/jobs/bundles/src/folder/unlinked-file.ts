@@ -19,13 +19,20 @@ export class UnlinkedFile {
   #opening: Promise<FileHandle> | undefined;
   #bytes = 0;
 
+  /** `content` names the bytes in an error. */
+  constructor(private readonly content = 'the packed code') {}
+
   /** Writes bytes to the end of the file. Calls must not overlap. @throws the errors of `chunks`; Error if the file cannot be written. */
   async append(chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): Promise<ByteSource> {
-    const file = await (this.#opening ??= createFile().catch(explainFailure));
     const start = this.#bytes;
-    for await (const chunk of chunks) await this.#write(file, chunk).catch(explainFailure);
+    for await (const chunk of chunks)
+      await this.#write(chunk).catch((cause: unknown) => explainFailure(this.content, cause));
     const end = this.#bytes;
-    return { bytes: end - start, read: (from = 0) => readChunks(file, start + from, end) };
+    const file = await this.#opening;
+    async function* read(from = 0): AsyncGenerator<Uint8Array, void> {
+      if (file !== undefined) yield* readChunks(file, start + from, end);
+    }
+    return { bytes: end - start, read };
   }
 
   /** Frees the file. Later reads fail. Never rejects. */
@@ -33,7 +40,8 @@ export class UnlinkedFile {
     await this.#opening?.then((file) => file.close()).catch(() => undefined);
   }
 
-  async #write(file: FileHandle, chunk: Uint8Array): Promise<void> {
+  async #write(chunk: Uint8Array): Promise<void> {
+    const file = await (this.#opening ??= createFile());
     for (let at = 0; at < chunk.length;) {
       const { bytesWritten } = await file.write(chunk, at, chunk.length - at, this.#bytes);
       at += bytesWritten;
@@ -47,7 +55,7 @@ async function createFile(): Promise<FileHandle> {
   return await open(join(folder.path, 'code'), 'wx+', 0o600);
 }
 
-function explainFailure(cause: unknown): never {
+function explainFailure(content: string, cause: unknown): never {
   const advice = 'set TMPDIR to a writable folder with enough space';
-  throw new Error(`the packed code cannot be written to ${tmpdir()} (${getErrorMessage(cause)}); ${advice}`, { cause });
+  throw new Error(`${content} cannot be written to ${tmpdir()} (${getErrorMessage(cause)}); ${advice}`, { cause });
 }

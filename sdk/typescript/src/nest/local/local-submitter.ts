@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { readItems } from '../../items.js';
+import { convertItems } from '../../items.js';
 import type { Job } from '../../job.js';
 import type { Submitter } from '../../pool/caller.js';
 import type { CapturedContext } from '../../pool/contexts.js';
@@ -25,7 +25,7 @@ export class LocalSubmitter implements Submitter {
       checkSubmission(call, items, given);
       if (this.pool.sandbox === false) throw new TypeError(needsSandboxMessage);
       const context = captureContext();
-      const copies = await readItems(items, copyItem, signal);
+      const copies = await Array.fromAsync(convertItems(items, copyItem, signal));
       const options = { ...given, retries: given.retries ?? this.pool.retries };
       const plan = {
         call,
