@@ -74,8 +74,7 @@ export async function keepManifests(context: Context): Promise<void> {
     answering.add(answer);
   }
   ended.abort();
-  await Promise.all(answering);
-  await writer.leave();
+  await writer.leave(Promise.all(answering));
   removeListener();
 }
 
@@ -100,6 +99,8 @@ class ManifestWriter {
   readonly #kept = new Map<string, Kept>();
   /** The latest write of a manifest. */
   #writing: Promise<unknown> = Promise.resolve();
+  /** The running check of the other manifests. New jobs share it, because it sends a request for each open job. */
+  #tidying: Promise<unknown> | undefined;
   /** The time of the last check of each folder (ms since 1970). A program that lives on can repeat a refused call. */
   readonly #checkedAt = new Map<string, number>();
   /** A program can submit many jobs, so a question without an answer is not repeated. */
@@ -121,9 +122,18 @@ class ManifestWriter {
     return answer;
   }
 
-  /** Must be called when the program has ended. */
-  async leave(): Promise<void> {
-    await Promise.allSettled([...this.#kept.values()].map((kept) => this.#abandon(kept)));
+  /** Must be called when the program has ended. `answered` resolves after its last request. The cancellations do not wait for that. */
+  async leave(answered: Promise<unknown>): Promise<void> {
+    await this.#writing;
+    let connecting: Promise<CliClient | undefined> | undefined;
+    const connect = () => (connecting ??= this.#createClient().catch(() => undefined));
+    const abandon = (all: readonly Kept[]) => Promise.allSettled(all.map((kept) => this.#abandon(kept, connect)));
+    const { held = [], releasing = [] } = Object.groupBy(this.#kept.values(), ({ stop }) =>
+      stop.signal.aborted ? 'releasing' : 'held',
+    );
+    await Promise.all([abandon(held), answered]);
+    // A release can have failed.
+    await abandon(releasing.filter(({ manifest }) => this.#kept.has(manifest.key)));
   }
 
   async #perform(request: ManifestRequest): Promise<object | void> {
@@ -138,6 +148,8 @@ class ManifestWriter {
 
   async #create(request: CreateRequest): Promise<Created> {
     const { fields, isSession, startedAt } = request;
+    // A busy server leaves many of these requests behind, and they would delay the cancellation of its jobs.
+    this.ended.throwIfAborted();
     // A wrong line among these paths must stop every submission.
     readSavedIncludes(this.#manifests.home);
     const { grants, note } = await this.#decide(request);
@@ -182,7 +194,9 @@ class ManifestWriter {
   async #bind(kept: Kept, job: string): Promise<void> {
     await this.#manifests.replace({ ...kept.manifest, job });
     kept.job = job;
-    kept.work = Promise.all([this.#serve(kept, job), succeeds(this.#tidyOthers(kept.manifest))]);
+    if (this.ended.aborted) return;
+    this.#tidying ??= succeeds(this.#tidyOthers(kept.manifest)).finally(() => (this.#tidying = undefined));
+    kept.work = Promise.all([this.#serve(kept, job), this.#tidying]);
   }
 
   async #tidyOthers(manifest: WorkspaceManifest): Promise<void> {
@@ -224,12 +238,12 @@ class ManifestWriter {
   }
 
   /** If the cluster does not end the job in time, its manifest stays for the next `das`. A manifest has no job if Ctrl-C came before its key. */
-  async #abandon(kept: Kept): Promise<void> {
+  async #abandon(kept: Kept, connect: () => Promise<CliClient | undefined>): Promise<void> {
     const { job, isSession } = kept;
-    const client = job === undefined ? undefined : await this.#createClient().catch(() => undefined);
+    const client = job === undefined ? undefined : await connect();
     if (job === undefined || client === undefined)
       return this.#release(kept, job === undefined || isSession ? 'remove' : 'keep');
-    await abandonJob(client, job, cancelMs);
+    await abandonJob(client, job, cancelMs, { now: true, isOrphaned: true });
     if (isSession) return this.#release(kept, 'remove');
     const view = await findJob({ client, signal: AbortSignal.timeout(cancelMs / 2) }, job).catch(() => undefined);
     if (view?.state === 'cancelled')

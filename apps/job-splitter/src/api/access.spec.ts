@@ -73,14 +73,15 @@ describe('access', () => {
   });
 
   it.each([
-    ['ann', 'cancelled by its owner'],
-    ['eve', 'cancelled by eve'],
-  ])('names who has cancelled a job: %s', async (user, message) => {
+    ['ann', '', 'cancelled by its owner'],
+    ['ann', '?isOrphaned=true', 'cancelled because its client has ended'],
+    ['eve', '?isOrphaned=true', 'cancelled by eve'],
+  ])('names who has cancelled a job: %s%s', async (user, query, message) => {
     const submitted = await as(await create('ann', ['submit']))
       .post('/v1/jobs')
       .send(script);
     const { body } = await as(await create(user, ['operate'])).post(
-      `/v1/jobs/${(submitted.body as { id: string }).id}/cancel`,
+      `/v1/jobs/${(submitted.body as { id: string }).id}/cancel${query}`,
     );
     expect(body).toMatchObject({ failure: { message } });
   });

@@ -35,8 +35,8 @@ export class JobsController {
   }
 
   @Serves(api.cancelJob)
-  cancel({ job, now, soon }: RequestOf<typeof api.cancelJob>, { caller }: Call) {
-    return this.jobs.cancel(job, caller, now === true ? 0 : soon === true ? endlessGraceMs : stopGraceMs);
+  cancel({ job, now, soon, isOrphaned }: RequestOf<typeof api.cancelJob>, { caller }: Call) {
+    return this.jobs.cancel(job, caller, now === true ? 0 : soon === true ? endlessGraceMs : stopGraceMs, isOrphaned);
   }
 
   @Serves(api.deleteJob)

@@ -123,11 +123,14 @@ export class JobsService {
    * repeated, and can shorten this time.
    * @throws Fault JOB_ENDED if it succeeded or failed; JOB_NOT_FOUND.
    */
-  async cancel(id: string, caller?: Caller, graceMs = stopGraceMs): Promise<JobView> {
+  async cancel(id: string, caller?: Caller, graceMs = stopGraceMs, isOrphaned = false): Promise<JobView> {
     const { spec } = (await this.store.readJobOrPlaceholder(id)).record;
     const { job } = spec;
     const who = caller === undefined || caller.user === getOwner(spec) ? 'its owner' : caller.user;
-    const request = { job, reason: `cancelled by ${who}`, graceMs };
+    // An operator who cancels the job of another user is always named.
+    const hasLostClient = isOrphaned && who === 'its owner';
+    const reason = hasLostClient ? 'cancelled because its client has ended' : `cancelled by ${who}`;
+    const request = { job, reason, graceMs };
     const ended = this.signals.expect(job);
     try {
       const { body } = await this.store.ask(cancelJob, request);

@@ -1,4 +1,4 @@
-import { api, limits } from '@das/contracts';
+import { type RequestOf, api, limits } from '@das/contracts';
 import type { Cancel } from '@das/kernel';
 import type { Reply } from './body.js';
 import type { ClusterClient } from './cluster-client.js';
@@ -155,12 +155,17 @@ async function finish(reply: Promise<Reply>): Promise<void> {
 }
 
 /**
- * Tries for at most `withinMs` to cancel a job. With `soon`, its running items end normally. Never fails, because the caller is already
+ * Tries for at most `withinMs` to cancel a job. Never fails, because the caller is already
  * reporting why it stops.
  */
-export async function abandonJob(client: ClusterClient, job: string, withinMs: number, soon?: true): Promise<void> {
+export async function abandonJob(
+  client: ClusterClient,
+  job: string,
+  withinMs: number,
+  how: Omit<RequestOf<typeof api.cancelJob>, 'job'> = {},
+): Promise<void> {
   const late = new AbortController();
   const stopTimer = client.clock.callAfter(withinMs, () => late.abort());
-  await client.call(api.cancelJob, { job, soon }, { signal: late.signal }).catch(() => undefined);
+  await client.call(api.cancelJob, { job, ...how }, { signal: late.signal }).catch(() => undefined);
   stopTimer();
 }

@@ -51,7 +51,7 @@ export async function runPipe(
     if (pipe.inputFailure) throw pipe.inputFailure.thrown;
     return printRest;
   } catch (thrown) {
-    if (!given.aborted) await abandonJob(client, job.id, cancelMs, job.workspace === undefined ? undefined : true);
+    if (!given.aborted) await abandonJob(client, job.id, cancelMs, job.workspace === undefined ? {} : { soon: true });
     throw stop.signal.aborted ? stop.signal.reason : thrown;
   } finally {
     stop.abort();

@@ -24,7 +24,7 @@ export async function cancelAtOutputFailure(
     return void (await printing);
   } catch (thrown) {
     if (!isOutputFailure(thrown)) throw thrown;
-    await abandonJob(client, job.id, cancelMs, job.workspace === undefined ? undefined : true);
+    await abandonJob(client, job.id, cancelMs, job.workspace === undefined ? {} : { soon: true });
     return thrown;
   }
 }

@@ -63,7 +63,7 @@ export async function stopAbandonedJob(own: OwnJobs, manifest: WorkspaceManifest
   if (!isJobEnded(view.state) && !(waits && view.waiting?.code === 'paused')) {
     const stopping = waits
       ? client.call(api.setJobOptions, { job, concurrency: 0, isOrphaned: true }, { signal })
-      : client.call(api.cancelJob, { job }, { signal });
+      : client.call(api.cancelJob, { job, isOrphaned: true }, { signal });
     // The job can have ended in the meantime, and a job without items has no pause. Its node starts nothing in either case.
     view = await stopping.catch((thrown: unknown) => {
       if (thrown instanceof ProblemError && thrown.status < 500) return findJob(own, job);

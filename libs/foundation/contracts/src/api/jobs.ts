@@ -96,6 +96,7 @@ export const cancelJob = defineApiOperation('jobs.cancel', {
   request: ofJob.extend({
     now: z.boolean().optional().describe('do not give the running items 2 s to end'),
     soon: z.boolean().optional().describe('let the running items end normally, unless another request ends them'),
+    isOrphaned: z.boolean().optional().describe('the reason is that the client of the job has ended'),
   }),
   reply: jobViewSchema,
 });
