@@ -11,6 +11,8 @@ describe('das_node on the debian Python', () => {
 
   it('passes its tests', () => runPytest(listTests('connection', 'failures', 'map', 'modules', 'values', 'visible')));
 
+  it('submits the jobs of a web service', () => runPytest(listTests('services')));
+
   it('gives each call its own random numbers', () => runPytest(listTests('random')));
 
   it('fails where a call would lose a value or a file', () => runPytest(listTests('losses')));

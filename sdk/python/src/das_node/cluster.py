@@ -19,7 +19,7 @@ from ._client.jobs.keywords import Options
 from ._client.jobs.modes import Mode, select_mode
 from ._client.jobs.options import check_keywords, count_slots
 from ._client.jobs.parent import refuse_during_import
-from ._client.jobs.scripts import Job, run_script
+from ._client.jobs.scripts import Job, describe_durable_job, run_script
 from ._client.jobs.submission import find_job, is_archive
 from ._client.jobs.workspace import WorkspaceMode
 from ._client.lifetime import reset_now_and_after_fork, shut_down
@@ -204,11 +204,39 @@ class Cluster:
         """
         path, entry = Path(os.path.abspath(script)), options.pop('entry', None)
         keywords = {**self._given, **options, 'params': dict(params) if params else None}
+        if 'idempotency_key' in options:
+            raise TypeError('run has no idempotency_key; use enqueue')
         if is_archive(path):
             if keywords.get('sandbox') is False:
                 raise ValueError(f'{path.name} is an archive, so it needs sandbox=True')
             keywords['sandbox'] = True
-        return run_script(self._connection, select_mode(self._connection, keywords), path, entry, items)
+        return run_script(self._connection, select_mode(self._connection, keywords), path, entry, items, is_own=True)
+
+    def enqueue(
+        self,
+        script: str | Path,
+        *,
+        items: Iterable[Any] | None = None,
+        params: Mapping[str, Any] | None = None,
+        idempotency_key: str | None = None,
+        metadata: Mapping[str, Any] | None = None,
+        **options: Any,
+    ) -> Job:
+        """Like `run`, but the job runs in a sandbox, and continues without this program. Returns when it is stored.
+
+        Jobs with the same script, `params` and options share their workers, unless you pass `share_workers=False`.
+
+        Args:
+            idempotency_key: A repeated call with this key returns the same job, even if the code has changed. It raises
+                `Refused` if the path of the script, the items, `params` or `context` differ.
+            metadata: A small JSON object, which `Job.metadata` returns.
+        """
+        path, entry = Path(os.path.abspath(script)), options.pop('entry', None)
+        own = {'params': params and dict(params), 'metadata': metadata and dict(metadata)}
+        keywords = describe_durable_job(
+            path, entry, {**self._given, **options, **own, 'idempotency_key': idempotency_key}
+        )
+        return run_script(self._connection, select_mode(self._connection, keywords), path, entry, items, is_own=False)
 
     def job(self, id: str) -> Job:
         """Returns the job with this ID. Raises `Refused` if there is none.

@@ -6,7 +6,7 @@ A test compares the fields with `/openapi.json`.
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from typing import TypedDict
+from typing import Any, TypedDict
 
 from das_node.errors import CallTimeout, DasError, RemoteTraceback, WorkerCrashed, WorkspaceUnavailable
 
@@ -73,6 +73,7 @@ class JobView(_JobView, total=False):
     notes: list[str]
     annotations: list[Annotation]
     workspace: str
+    metadata: dict[str, Any]
 
 
 class LockView(TypedDict):

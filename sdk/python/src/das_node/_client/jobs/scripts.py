@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import json
+import os
 import time
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from concurrent.futures import TimeoutError
 from pathlib import Path
 from typing import Any
@@ -23,14 +24,20 @@ POLL_PAUSE_MAX = 0.5
 
 @publish
 class Job:
-    """A job of the cluster, as `Cluster.run` and `Cluster.job` return it.
+    """A job of the cluster, as `Cluster.run`, `Cluster.enqueue` and `Cluster.job` return it.
 
     A job that `Cluster.run` has started without a sandbox stops when your program ends. A job in a sandbox continues,
     and a later program can get its results with `Cluster.job(id)`.
     """
 
     def __init__(
-        self, connection: Connection, view: JobView, *, is_own: bool, manifest: Manifest | None = None
+        self,
+        connection: Connection,
+        view: JobView,
+        *,
+        is_own: bool,
+        is_new: bool = False,
+        manifest: Manifest | None = None,
     ) -> None:
         self.id = view['id']
         self._connection = connection
@@ -38,7 +45,7 @@ class Job:
         self._manifest = manifest
         self._notes = Notes(connection, view)
         self._update(view)
-        if is_own:
+        if is_new:
             self._notes.show_submitted()
 
     def _update(self, view: JobView) -> None:
@@ -50,6 +57,11 @@ class Job:
     def state(self) -> str:
         """The current state, such as `running`, `succeeded`, `failed` or `cancelled`."""
         return self._read_view()['state']
+
+    @property
+    def metadata(self) -> dict[str, Any]:
+        """The `metadata` of the submission, or an empty dictionary."""
+        return dict(self._view.get('metadata', {}))
 
     @property
     def repeated(self) -> dict[str, int]:
@@ -129,7 +141,22 @@ class Job:
         return f'<Job {self.id} {self._view["name"]!r}: {self._view["state"]}>'
 
 
-def run_script(connection: Connection, mode: Mode, script: Path, entry: str | None, items: Iterable[Any] | None) -> Job:
+def describe_durable_job(script: Path, entry: str | None, keywords: Mapping[str, Any]) -> dict[str, Any]:
+    """Returns the keywords for `Cluster.enqueue`. Raises `ValueError` if the job would depend on this process."""
+    if keywords.get('sandbox') is False:
+        raise ValueError('enqueue needs a sandbox, because its job continues without this program; omit sandbox=False')
+    given = {name: value for name, value in keywords.items() if value is not None}
+    if 'idempotency_key' in given:
+        # A deployment changes the code and the folder, but a repeated key must still find its job. The cluster then
+        # compares only the items, the parameters and the context, so the context names the script.
+        name = Path(os.path.relpath(script), entry or '').as_posix()
+        given.update(idempotency_scope='input', context={**given.get('context', {}), 'enqueuedScript': name})
+    return {'share_workers': not given.get('output_files'), **given, 'sandbox': True}
+
+
+def run_script(
+    connection: Connection, mode: Mode, script: Path, entry: str | None, items: Iterable[Any] | None, *, is_own: bool
+) -> Job:
     """Submits a script, an archive or a folder. `entry` names the script among several files."""
     spec: dict[str, Any] = {}
     parts: list[Part] = []
@@ -142,4 +169,4 @@ def run_script(connection: Connection, mode: Mode, script: Path, entry: str | No
         text = ''.join(json.dumps(item, allow_nan=False) + '\n' for item in listed).encode()
         parts.append(('input', 'items.ndjson', [text[at : at + 2**20] for at in range(0, len(text), 2**20)]))
     accepted = mode.submit_script(spec, script, entry, parts, list_texts(listed))
-    return Job(connection, accepted.view, is_own=True, manifest=accepted.manifest)
+    return Job(connection, accepted.view, is_own=is_own, is_new=True, manifest=accepted.manifest)

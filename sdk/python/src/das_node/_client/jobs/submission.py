@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import sys
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
@@ -32,6 +33,7 @@ PATH_CHARS_MAX = 4_096
 # A larger collection is data, and searching it would slow down each call.
 ELEMENTS_MAX = 1_000
 MAY_EXIST = 'the job may exist, so look for it with `das jobs` before you submit it again'
+MAY_REPEAT = 'the job may exist, so repeat the call with the same idempotency_key'
 
 
 class Accepted(NamedTuple):
@@ -44,25 +46,43 @@ class Accepted(NamedTuple):
 def submit_job(
     connection: Connection, spec: Mapping[str, Any], folder: str, parts: Sequence[Part], headers: Mapping[str, str]
 ) -> JobView:
-    """Submits a job of a folder, with further headers such as `traceparent`. Raises `Refused` or `NotReachable`."""
-    key = os.urandom(16).hex()
+    """Submits a job of a folder, with further headers such as `traceparent`. Raises `Refused` or `NotReachable`.
+
+    The field `idempotencyKey` of `spec` replaces the random key of the request.
+    """
+    boundary = os.urandom(16).hex()
+    spec = dict(spec)
+    given_key = spec.pop('idempotencyKey', None)
+    key = boundary if given_key is None else _check_key(given_key)
     origin: dict[str, object] = {'client': '', 'folder': _to_unicode(folder), 'sources': []}
     if parent := find_parent():
         origin['parent'] = parent
     spec = {**spec, 'origin': {**origin, **spec.get('origin', {})}}
     body: list[bytes] = []
-    for name, filename, content in [('spec', '', [json.dumps(spec).encode()]), *parts]:
+    for name, filename, content in [('spec', '', [json.dumps(spec, allow_nan=False).encode()]), *parts]:
         escaped = filename.translate({ord('"'): '%22', ord('\r'): ' ', ord('\n'): ' '})
         file = f'; filename="{escaped}"' if filename else ''
-        body += [f'--{key}\r\nContent-Disposition: form-data; name="{name}"{file}\r\n\r\n'.encode(), *content, b'\r\n']
-    headers = {**headers, 'Content-Type': f'multipart/form-data; boundary={key}', 'Idempotency-Key': key}
+        head = f'--{boundary}\r\nContent-Disposition: form-data; name="{name}"{file}\r\n\r\n'
+        body += [head.encode(), *content, b'\r\n']
+    body.append(f'--{boundary}--\r\n'.encode())
+    headers = {**headers, 'Content-Type': f'multipart/form-data; boundary={boundary}', 'Idempotency-Key': key}
     try:
-        view: JobView = json.loads(connection.request('POST', '/v1/jobs', [*body, f'--{key}--\r\n'.encode()], headers))
+        view: JobView = json.loads(connection.request('POST', '/v1/jobs', body, headers))
     except (NotReachable, Refused) as error:
         if isinstance(error, NotReachable) or error.problem['status'] >= 500:
-            error.hint = '; '.join(filter(None, [error.hint, MAY_EXIST]))
+            error.hint = '; '.join(filter(None, [error.hint, MAY_EXIST if given_key is None else MAY_REPEAT]))
         raise
     return view
+
+
+def _check_key(key: object) -> str:
+    """Raises `ValueError` if no header can carry the key unchanged. The cluster removes the quotes around a key."""
+    if isinstance(key, str) and re.fullmatch(r'(?!")[!-~]{1,255}', key):
+        return key
+    raise ValueError(
+        'idempotency_key must be a string of 1 to 255 visible ASCII characters, without spaces or a leading quote; '
+        'encode or hash any other value'
+    )
 
 
 def find_job(connection: Connection, id: str) -> JobView:

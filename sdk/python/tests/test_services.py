@@ -1,0 +1,73 @@
+"""Jobs of a program that submits one for each request, such as a web service."""
+
+import pytest
+from helpers import TIMEOUT, create_name, is_held, wait_until
+
+from das_node import DasError, Refused
+
+
+@pytest.fixture
+def script(tmp_path):
+    (tmp_path / 'double.py').write_text('def map(item):\n    return 2 * item\n')
+    return tmp_path / 'double.py'
+
+
+def test_an_enqueued_job_outlasts_its_program(cluster, run_python, script):
+    [id] = run_python("""
+        import os, das_node
+        job = das_node.Cluster().enqueue('double.py', items=[1, 2], metadata={'order': 7}, priority=5)
+        print(job.id, flush=True)
+        os._exit(0)
+    """)
+    job = cluster.job(id)
+    assert list(job.wait(TIMEOUT).results()) == [2, 4]
+    assert job.metadata == {'order': 7}
+
+
+def test_a_key_finds_its_job_after_a_deployment(cluster, script):
+    key = create_name()
+    first = cluster.enqueue(script, items=[1], idempotency_key=key)
+    script.write_text('def map(item):\n    return 3 * item\n')
+    again = cluster.enqueue(script, items=[1], idempotency_key=key)
+    assert again.id == first.id
+    assert list(again.results()) == [2]
+    other = script.with_name('other.py')
+    other.write_text(script.read_text())
+    for path, items in ((script, [2]), (other, [1])):
+        with pytest.raises(Refused) as refusal:
+            cluster.enqueue(path, items=items, idempotency_key=key)
+        assert refusal.value.code == 'IDEMPOTENCY_KEY_REUSED'
+
+
+def test_an_enqueued_job_takes_one_request(cluster, script, monkeypatch):
+    requests = []
+    send = cluster._connection.open
+    monkeypatch.setattr(cluster._connection, 'open', lambda *args: requests.append(args[1:3]) or send(*args))
+    cluster.enqueue(script, items=[1])
+    assert requests == [('POST', '/v1/jobs')]
+
+
+@pytest.mark.parametrize('keywords', [{'sandbox': False}, {'idempotency_key': 'two words'}, {'idempotency_key': 7}])
+def test_enqueue_refuses_what_it_cannot_promise(cluster, script, keywords):
+    with pytest.raises(ValueError, match=next(iter(keywords))):
+        cluster.enqueue(script, items=[1], **keywords)
+
+
+def test_the_jobs_of_a_killed_program_end_with_that_reason(cluster, start_python, tmp_path):
+    name = create_name()
+    (tmp_path / 'hold.py').write_text(
+        'import das, time\ndef map(name):\n    with das.lock(name):\n        time.sleep(3600)\n'
+    )
+    client = start_python(f"""
+        import time, das_node
+        cluster = das_node.Cluster(sandbox=False)
+        print(*[cluster.run('hold.py', items=[{name!r} + str(n)]).id for n in range(3)], flush=True)
+        time.sleep(3600)
+    """)
+    ids = client.stdout.readline().split()
+    assert len(ids) == 3
+    wait_until(lambda: is_held(name + '0'))
+    client.kill()
+    for id in ids:
+        with pytest.raises(DasError, match='cancelled because its client has ended'):
+            list(cluster.job(id).wait(TIMEOUT).results())
