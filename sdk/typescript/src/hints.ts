@@ -1,5 +1,5 @@
 /* Explains the errors that code has only because it does not run in the caller's process. A hint changes no outcome. */
-import { type Failure, type Annotated, type Annotation, reword } from '@das/contracts';
+import { type Failure, type Annotated, type Annotation, type JobView, reword } from '@das/contracts';
 
 /** The facts about the code of a job on which the hints depend. */
 export interface CodeFacts {
@@ -81,6 +81,10 @@ export function explainFailure(failure: Failure, facts: CodeFacts): Failure {
   const hint = findHint(describeWithCauses(failure), facts) ?? (failure.hint && nameOptions(failure.hint, failure));
   return { ...failure, message: nameOptions(failure.message, failure), hint };
 }
+
+/** Returns the job with its failure in the words of this client. */
+export const explainView = <View extends Pick<JobView, 'failure'>>(view: View): View =>
+  view.failure === undefined ? view : { ...view, failure: explainFailure(view.failure, {}) };
 
 /** Like {@link explainFailure}, for a call of a pool. Its caller knows nothing of the item that stands for the call. */
 export function explainCallFailure(failure: Failure, facts: CodeFacts): Failure {

@@ -1,6 +1,6 @@
 import type { JobEvent, JobView } from '@das/contracts';
 import { FakeClock } from '@das/testing';
-import { ProgressReader } from './job-progress.js';
+import { ProgressReader, toStatus } from './job-progress.js';
 
 const paused = { code: 'paused', text: 'It is paused.' } as const;
 
@@ -24,6 +24,14 @@ function startReader(first: JobView) {
 const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 describe('the progress of a job', () => {
+  it('names the option of this client for a timeout, instead of the flag', async () => {
+    const limit = { option: 'timeoutMs', excess: 'no progress for 1 s' };
+    const failure = { code: 'ITEM_TIMEOUT', message: `${limit.excess}; raise --set progress-timeout`, limit };
+    const view = createView(0, { state: 'failed', failure });
+    expect(toStatus(view).failure).toMatchObject({ message: limit.excess, hint: 'raise the option timeoutMs' });
+    expect(await startReader(view).next()).toMatchObject({ reason: limit.excess });
+  });
+
   it('begins at the current state, and ignores the past events', async () => {
     const { report, next } = startReader(createView(5));
     expect(await next()).toEqual({ state: 'running', done: 5, failed: 0, total: 10 });

@@ -2,6 +2,7 @@
 import { Condition } from '@das/api-client';
 import { type JobEvent, type JobView, isJobEnded } from '@das/contracts';
 import type { Clock } from '@das/kernel';
+import { explainView } from './hints.js';
 import type { JobSource } from './job-source.js';
 import type { JobProgress, JobStatus } from './types.js';
 
@@ -15,7 +16,7 @@ export const isPaused = ({ waiting }: Pick<JobView, 'waiting'>): boolean =>
   waiting?.code === 'paused' || waiting?.code === 'client';
 
 /** For the cluster, a paused job is still running. A program that shows only the state would hide the pause. */
-export const toStatus = (view: JobView): JobStatus => (isPaused(view) ? { ...view, state: 'paused' } : view);
+export const toStatus = (view: JobView): JobStatus => explainView(isPaused(view) ? { ...view, state: 'paused' } : view);
 
 function toProgress(view: JobView): JobProgress {
   const { state, items, waiting, failure } = toStatus(view);

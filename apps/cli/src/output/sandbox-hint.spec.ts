@@ -19,6 +19,12 @@ describe('the hint for a failed sandbox job', () => {
     (message) => expect(formatFor('ITEM_RAISED', message)).toContain('--write FOLDER'),
   );
 
+  it('does not offer the network to a job that has it', () => {
+    const failure = { code: 'ITEM_RAISED', message: 'HTTP 429', traceback: 'at call' };
+    const [hint] = formatSandboxHint({ items: { failed: 1 }, failure, network: true } as JobView);
+    expect(hint).toMatch(/--env NAME for a variable$/);
+  });
+
   it('is absent for a result that is too large', () =>
     expect(formatFor('ITEM_RAISED', 'the result has 400000002 bytes', {})).toBe(''));
 

@@ -12,16 +12,20 @@ export function formatSandboxHint(job: JobView): string[] {
   // Without a traceback, the code has returned, and its result was refused.
   const hasReturned = failure.code === 'ITEM_RAISED' && failure.traceback === undefined;
   if (hasRemedy || hasReturned || !codes.has(failure.code)) return [];
-  return [`  hint: the job ran in a sandbox, which has only what you send: ${findRemedy(failure)}`];
+  return [
+    `  hint: the job ran in a sandbox, which has only what you send: ${findRemedy(failure, job.network === true)}`,
+  ];
 }
 
-function findRemedy({ code, message }: Failure): string {
+function findRemedy({ code, message }: Failure, hasNetwork: boolean): string {
   if (/(?:ENOENT|EROFS|No such file or directory|Read-only file system)[^']{0,80}'\//.test(message))
     return 'add --read FOLDER or --write FOLDER for a folder of the nodes, or --include FILE for a file of yours';
   // A module can be a package or a file of the user, and its package can have another name, such as Pillow for PIL.
   const module = /ModuleNotFoundError: No module named '(\w+)/.exec(message)?.[1];
   if (module === undefined || code.startsWith('COMMAND'))
-    return 'add --include FILE for a missing file, --env NAME for a variable, or --network';
+    return hasNetwork
+      ? 'add --include FILE for a missing file, or --env NAME for a variable'
+      : 'add --include FILE for a missing file, --env NAME for a variable, or --network';
   return (
     `write the package that provides ${module} into a file requirements.txt next to the script, and add that file with --include. ` +
     'If the module is your own, add its file with --include'

@@ -42,6 +42,7 @@ export function toJobView(record: JobRecord, counts: JobCounts | undefined): Job
     hosts: spec.options.hosts,
     context: spec.options.context,
     metadata: spec.options.metadata,
+    network: spec.options.network,
     functions: spec.functions,
     ...(spec.input.kind === 'blocks' && spec.input.files === true && { inputFiles: true }),
     ...(open && { open }),

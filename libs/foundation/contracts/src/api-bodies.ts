@@ -193,6 +193,7 @@ export const jobViewSchema = z.object({
   functions: functionsSchema,
   context: z.record(z.string(), z.unknown()).optional().describe('the option `context` of the job'),
   metadata: z.record(z.string(), z.unknown()).optional().describe('the option `metadata` of the job'),
+  network: z.boolean().optional().describe('the option `network` of the job'),
   inputFiles: z.boolean().optional().describe('whether each item is a file'),
   open: openInputSchema.optional().describe('set for an open job; it accepts items until `items.final` is true'),
   items: z.object({ total: z.number(), final: z.boolean(), committed: z.number(), failed: z.number() }),

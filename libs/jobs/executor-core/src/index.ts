@@ -79,5 +79,6 @@ export {
   isInterrupted,
   toCrashOutcome,
   toStoppedOutcome,
+  withNeighbourHint,
 } from './core/interruption.js';
 export { toRefusedOutcome } from './core/refused-outcome.js';

@@ -2,6 +2,7 @@ import { type Clock, getBackoffMs, getErrorMessage } from '@das/kernel';
 import { sleep } from '@das/platform/basics';
 import type { LoggerService } from '@nestjs/common';
 import type { EndedJob, EndedJobView } from '../ended-jobs.js';
+import { explainView } from '../hints.js';
 import type { OnJobEndedOptions } from './on-job-ended.js';
 
 /** The pause after a failure doubles from the first to the second value (ms). */
@@ -76,7 +77,7 @@ export class JobEndedListener {
     if (view === undefined)
       this.log.warn(`${describeHandler(this.handler)} skips job ${id}, which was deleted before its end was handled`);
     if (view !== undefined && (name === undefined || view.name === name))
-      return this.#handle(view as EndedJobView, claim);
+      return this.#handle(explainView(view as EndedJobView), claim);
     await claim?.skip();
     return true;
   }

@@ -51,10 +51,11 @@ export class Jobs<T> {
    * @throws NotFoundException if the method has no such job; ProblemError, NoClusterError.
    */
   async get<Method extends JobMethod<T>>(method: Method, id: string): Promise<Job<ResultOf<T[Method]>>> {
-    const job = Das.getConnection(this.#das).openJob<ResultOf<T[Method]>>(id, { isSandboxed: true });
-    const status = isId(id) ? await job.status().catch(ignoreMissing) : undefined;
+    const status = isId(id) ? await this.#das.job(id).status().catch(ignoreMissing) : undefined;
+    const facts = { isSandboxed: true, hasNetwork: status?.network };
     // The cluster also accepts `last` for an ID, with which a stranger could find the job of someone else.
-    if (status?.id === id && readCallName(status) === joinCallName(this.#provider, method)) return job;
+    if (status?.id === id && readCallName(status) === joinCallName(this.#provider, method))
+      return Das.getConnection(this.#das).openJob(id, facts);
     throw new NotFoundException('There is no such job, or it has been deleted');
   }
 }

@@ -9,6 +9,8 @@ export interface PlacedResult extends Pick<RunDetails, 'reason' | 'memory'> {
   readonly result: RunResult;
   /** False if the worker was killed because of another item. */
   readonly isSuspect: boolean;
+  /** True if the worker has died by itself while several items ran. */
+  readonly hasOtherSuspects?: boolean;
 }
 
 /** An item that needs a place in a worker. `Seat` is the worker that has taken it. */

@@ -1,6 +1,6 @@
 import { type Assignment, type JobSpec, isSandboxed } from '@das/contracts';
 import { type SecretMask, type Slot, type WorkerSetup, noMask } from '@das/environments';
-import type { Commit } from '@das/executor-core';
+import { type Commit, withNeighbourHint } from '@das/executor-core';
 import { drainEventLoop } from '@das/sandbox';
 import { StoppedError, throwIfStopped } from '@das/store-client';
 import type { EffectiveLimits, LogListener, PooledWorker, ScriptFailure } from '@das/workers';
@@ -142,7 +142,7 @@ export class PlacedAttempt implements OpenAttempt, RunState {
   private readonly openLog = (mask: SecretMask): LogListener =>
     (this.#lines ??= this.services.logs.openLines(this.assignment, this.bounds, mask)).addLogText;
 
-  async #toCommit({ result, reason, memory, isSuspect }: PlacedResult): Promise<Commit> {
+  async #toCommit({ result, reason, memory, isSuspect, hasOtherSuspects }: PlacedResult): Promise<Commit> {
     const results = this.#results;
     const { from, to } = this.assignment;
     const busyMs = this.services.clock.monotonic() - results.beganMs;
@@ -154,7 +154,7 @@ export class PlacedAttempt implements OpenAttempt, RunState {
     const commit = await toRunCommit(results, result, details);
     if (result.kind !== 'gone') return commit;
     const failures = commit.request.failures.map((failure) => ({
-      ...failure,
+      ...(hasOtherSuspects === true ? withNeighbourHint(failure) : failure),
       retry: failure.retry ?? ('alone' as const),
     }));
     return { ...commit, request: { ...commit.request, failures } };

@@ -98,7 +98,11 @@ describe('on one slot', () => {
       );
       for (const job of [begun!, crashing!])
         expect((await bench.waitForCommit(job)).failures).toMatchObject([
-          { code: 'ITEM_CRASHED', retry: expect.stringMatching(/alone|memory/) },
+          {
+            code: 'ITEM_CRASHED',
+            retry: expect.stringMatching(/alone|memory/),
+            hint: expect.stringContaining('any of them can be the cause'),
+          },
         ]);
       // Threads begin and end in any order.
       if (kind === 'threads') await Promise.all([finished!, later!].map((job) => bench.waitForCommit(job)));

@@ -38,6 +38,8 @@ export class SharedWorker {
   #stillMs = 0;
   /** Set if this object has killed the worker: the items that are to blame. */
   #suspects: Map<Request, StopReason> | undefined;
+  /** Number of the items that were running when the worker exited. */
+  #runningAtExit: number | undefined;
   #limitHits: Promise<{ readonly memory: boolean }> | undefined;
 
   /** `onUnowned` gets the output that belongs to no running item. */
@@ -140,6 +142,8 @@ export class SharedWorker {
     const { pooled } = this;
     const { places } = pooled.runtime;
     this.#isEnding = true;
+    this.#runningAtExit ??= [...this.#items.values(), ...this.#givenUp].filter((one) => places.hasBegun(one)).length;
+    const hasOtherSuspects = this.#suspects === undefined && this.#runningAtExit > 1;
     if (!places.hasBegun(id)) {
       // A worker that has begun no item could be followed by any number of others that die in the same way.
       const mayRunHere = places.hasBegun(this.#firstId ?? 0);
@@ -151,7 +155,7 @@ export class SharedWorker {
     this.#remove(request);
     const { memory } = await (this.#limitHits ??= pooled.readLimitHits());
     const reason = this.#suspects?.get(request) ?? pooled.exceeded?.limit;
-    request.resolve({ result, reason, memory, isSuspect: this.#suspects?.has(request) ?? true });
+    request.resolve({ result, reason, memory, isSuspect: this.#suspects?.has(request) ?? true, hasOtherSuspects });
   }
 
   #giveUp(id: number): void {

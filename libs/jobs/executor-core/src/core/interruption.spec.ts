@@ -34,6 +34,14 @@ describe('a crash after effects', () => {
     expect(crash(3)).toEqual({ done: [range(0, 2)], failed, unfinished: [range(5, 8)] });
   });
 
+  it('gives the advice for the cause only to an item that is known to be the cause', () => {
+    const describe = () => ({ code: 'ITEM_CRASHED', message: '', hint: 'return' });
+    const readHint = (begunUpTo: number) =>
+      toCrashOutcome(createRun({ begunUpTo }), { suspect: 'any', describe }).failures[0]?.hint;
+    expect(readHint(3)).toBe('return');
+    expect(readHint(5)).toContain('any of them can be the cause');
+  });
+
   it('keeps an item that has finished behind an interrupted one, and the pieces of that one', () => {
     const gap: ItemFailure = { item: 1, code: 'ITEM_INTERRUPTED', message: '', pieces: 'AA==' };
     const run = createRun({ next: 3, begunUpTo: 3, failures: [gap] });

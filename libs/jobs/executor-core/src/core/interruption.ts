@@ -72,8 +72,9 @@ export function toCrashOutcome(run: EndedRun, { suspect, describe }: Interruptio
   const rest = begun.flatMap((range) => excludeItems(range, failed));
   const toFailure = (item: number): ItemFailure => {
     const { output, pieces } = interrupted.get(item) ?? {};
+    const failure = describe(item, only === 'any' || only === item);
     return {
-      ...describe(item, only === 'any' || only === item),
+      ...(only === 'any' ? withNeighbourHint(failure) : failure),
       item,
       ...(output && { output }),
       ...(pieces !== undefined && { pieces }),
@@ -122,6 +123,15 @@ export const createBystanderFailure = (item: number, cause = 'its process has en
   annotations: [{ code: 'item', quote: `${nameItem(item)}: ` }],
   hint: 'it may have had its effects, so only a retry runs it again',
 });
+
+/** For a crash during which several items ran. Advice for the item that has caused it would mislead all others. */
+export const withNeighbourHint = <F extends Failure>(failure: F): F =>
+  failure.code === 'ITEM_CRASHED'
+    ? {
+        ...failure,
+        hint: 'other items ran in the same worker, and any of them can be the cause; a retry runs each item alone',
+      }
+    : failure;
 
 const markBegun = (ranges: readonly Range[], begun: UnfinishedRange['begun']): UnfinishedRange[] =>
   ranges.map((range) => ({ ...range, begun }));
