@@ -20,6 +20,8 @@ export interface SubmissionParts {
   readonly spec: object;
   /** ID of the job that this submission retries. */
   readonly retryOf?: string;
+  /** The user's idempotency key. */
+  readonly key?: string | undefined;
   /** The code of the job. Undefined if the cluster already stores the code. In this case, `spec` refers to the stored bundle. */
   readonly code: CodeUpload | undefined;
   readonly input: readonly InputPart[] | undefined;

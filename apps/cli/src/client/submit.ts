@@ -36,10 +36,10 @@ class Unanswered extends Error {
 }
 
 /**
- * Submits a job under a new idempotency key, so that a retry does not create a second job. Repeats the submission after a lost connection,
+ * Submits a job under an idempotency key, so that a retry does not create a second job. Repeats the submission after a lost connection,
  * and while the cluster is unavailable. After a timeout, repeats it only if there is another node. Piped input is sent again only if it was
  * read completely and is small enough to be kept.
- * @param id the idempotency key. It is also the multipart boundary, so it must be random and must not occur in the submission.
+ * @param id the multipart boundary, and the default of the key. It must be random, and must not occur in the submission.
  * @throws ProblemError; NoClusterError. If the complete submission was sent, the hint of this error says that the job may be running.
  */
 export function submitJob(
@@ -48,7 +48,7 @@ export function submitJob(
   id: string,
   submission: Submission,
 ): Promise<JobView> {
-  return submitUnderKey(client, id, new Sender(client, new RepeatableParts(parts), id, submission));
+  return submitUnderKey(client, parts.key ?? id, new Sender(client, new RepeatableParts(parts), id, submission));
 }
 
 /** The tries of one submission. */
@@ -128,8 +128,8 @@ class Sender implements SubmissionSender {
     const { client } = this;
     const { problem } = error;
     const isUnavailable = refusal !== 'keyInUse';
-    // Only an earlier try of this submission can still hold its key.
-    if (!isUnavailable && (this.#lost ?? this.#refusedAt) === undefined) throw error;
+    // Only an earlier try of this submission can still hold a random key.
+    if (!isUnavailable && (this.input.parts.key ?? this.#lost ?? this.#refusedAt) === undefined) throw error;
     const isFirst = this.#refusedAt === undefined;
     this.#refusedAt ??= client.clock.monotonic();
     if (!this.input.canRepeat || client.clock.monotonic() - this.#refusedAt >= repeatMs) {

@@ -27,9 +27,14 @@ export function addSubmitCommands(program: Command, bound: Bind): void {
     '--line-by-line': 'write the items as lines to the standard input of the command, which prints one line for each',
     '--sample <n>': 'run only the first n items, as a sample that `das jobs` does not list',
   };
+  const results = {
+    '--idempotency-key <key>':
+      'with --sandbox: the same command with the same key gets the same job, and starts no other',
+    '--metadata <k=v>': ['value that describes the job, in the form of --param; can be repeated', collect],
+  } as const;
   const run = addJobOptions(program.command('run [script] [arguments...]'), [
     inputFlags,
-    { common, input },
+    { common, input, results },
     scriptFlags,
     detachFlags,
   ])

@@ -10,7 +10,7 @@ import type { MachinePlan } from '../plan/machines.js';
 import type { ProgramPlan } from '../plan/program.js';
 
 /** A job that is ready to be submitted. */
-export interface Draft extends Pick<SubmissionParts, 'retryOf' | 'input' | 'close'> {
+export interface Draft extends Pick<SubmissionParts, 'retryOf' | 'key' | 'input' | 'close'> {
   /** The fields of the submission, except those of the code. */
   readonly spec: Readonly<Record<string, unknown>>;
   /** Omitted for a resubmission with the old code. */

@@ -24,6 +24,11 @@ describe('the identity of a submission', () => {
     expect(digest({ params: { a: 1 }, ...caller }, items('1', '2'))).toBe(whole);
   });
 
+  it('does not depend on the machine of its client', () => {
+    const origin = { client: '0@web-2', sources: [{ role: 'script', folder: '/app', path: 'job.py', readAt: 5 }] };
+    expect(digest({ params: { a: 1 }, origin }, items('1', '2'))).toBe(whole);
+  });
+
   it.each([
     ['NODE_ENV', { params: { a: 1 }, surroundings: { NODE_ENV: 'production' } }, [items('1', '2')]],
     ['items', { params: { a: 1 } }, [items('1', '3')]],

@@ -63,6 +63,8 @@ function describeSubmission(submission: CheckedSubmission, envDigest: string | u
     // Another replica can repeat the submission, for another request and in another time zone.
     callerContext: __,
     surroundings,
+    // It has the machine of the client, and the time at which it has read its files.
+    origin: ___,
     ...rest
   } = submission;
   const format = input !== undefined && ('items' in input || 'files' in input) ? { items: true } : input;

@@ -1,5 +1,7 @@
 /* Turns a command line into a plan. No other file of `das run` sees the flags: each gets the part of the plan that it needs. */
 import { resolve } from 'node:path';
+import { idempotencyKeyPattern } from '@das/contracts';
+import { createValueError } from '@das/kernel';
 import { checkSentFiles } from '@das/sent-files';
 import type { Translated } from '@das/gnu-options';
 import type { Context, GlobalOptions } from '../../context.js';
@@ -18,12 +20,14 @@ import { type ProgramFlags, type ProgramPlan, planProgram } from '../../plan/pro
 /** The job options that need files or variables of this machine. */
 interface SpecFlags extends VariableOptions, Pick<ModePlan, 'read' | 'write'> {
   readonly param?: readonly string[];
+  readonly metadata?: readonly string[];
   readonly venv?: string;
 }
 
 /** The flags of `das run` and `das retry`, as the parser has stored them. */
 export type JobFlags = GlobalOptions & SpecFlags & ProgramFlags & ModeFlags & MachineFlags & OutputFlags;
-export type RunFlags = JobFlags & ItemFlags & { readonly gnu?: Translated['options'] };
+export type RunFlags = JobFlags &
+  ItemFlags & { readonly gnu?: Translated['options']; readonly idempotencyKey?: string };
 
 /** Fields of a submission that go to the cluster as they are. The cluster validates them. */
 export type SpecFields = Readonly<Record<string, unknown>>;
@@ -41,6 +45,8 @@ export interface RunPlan extends JobPlan {
   /** The script and its arguments, or the words of `--command --`. */
   readonly words: readonly string[];
   readonly items: ItemPlan;
+  /** `--idempotency-key`. */
+  readonly key: string | undefined;
 }
 
 /** Needs no cluster, so a mistake is reported before one starts. @throws UsageError. */
@@ -54,7 +60,20 @@ export async function planRun({ options, io, note }: Context<RunFlags>, typed: r
   const flags = { ...options, ...implied, itemOptions, transferFiles, gnu: { ...gnu, ...groups } };
   const plan = await planJob(flags, io);
   const items = planItems({ ...flags, follow: plan.output.follow }, plan.spec, io.piped);
-  return { ...plan, spec: { ...isolateItems(plan), ...plan.spec }, words, items };
+  return {
+    ...plan,
+    spec: { ...isolateItems(plan), ...plan.spec },
+    words,
+    items,
+    key: checkKey(options.idempotencyKey),
+  };
+}
+
+/** The cluster would remove the quotes around a key. */
+function checkKey(key: string | undefined): string | undefined {
+  if (key === undefined || (idempotencyKeyPattern.test(key) && !key.startsWith('"'))) return key;
+  const expected = '1 to 255 visible ASCII characters, without spaces or a leading quote';
+  throw createValueError(key, 'a key', '--idempotency-key', expected);
 }
 
 /** The items of a part share the copies of their files. In GNU parallel, an item gets a new copy of an input that another one has deleted. */
@@ -74,20 +93,25 @@ async function createSpec(flags: SpecFlags, io: Context['io']): Promise<SpecFiel
   return {
     ...parseJobOptions(flags),
     ...resolveFolders(flags, io),
-    params: await readParams(flags.param ?? [], io),
+    params: await readParams(flags.param ?? [], io, '--param'),
+    metadata: flags.metadata && (await readParams(flags.metadata, io, '--metadata')),
     env: await readVariables(flags, io),
     venv: flags.venv === undefined ? undefined : await resolveVenv(flags.venv, io.cwd),
   };
 }
 
-/** Reads the values of `--param`, which are `NAME=VALUE` or `@FILE`. Later values win. */
-async function readParams(given: readonly string[], { cwd, env }: Context['io']): Promise<Record<string, unknown>> {
+/** Reads the values of `--param` or `--metadata`, which are `NAME=VALUE` or `@FILE`. Later values win. */
+async function readParams(
+  given: readonly string[],
+  { cwd, env }: Context['io'],
+  flag: string,
+): Promise<Record<string, unknown>> {
   const readFile = async (file: string) => {
-    await checkSentFiles([resolve(cwd, file)], env, '--param');
-    return parseParamsFile(await readFileText(resolve(cwd, file), file, '--param'), file);
+    await checkSentFiles([resolve(cwd, file)], env, flag);
+    return parseParamsFile(await readFileText(resolve(cwd, file), file, flag), file, flag);
   };
   let params = {};
   for (const one of given)
-    params = { ...params, ...(one.startsWith('@') ? await readFile(one.slice(1)) : parseParams([one])) };
+    params = { ...params, ...(one.startsWith('@') ? await readFile(one.slice(1)) : parseParams([one], flag)) };
   return params;
 }

@@ -30,3 +30,26 @@ it.each([
 
 it('suggests --read for an included file outside of the folder', async () =>
   expect((await stub.das(['run', 'job.py', '--include', '/srv/a'])).err).toContain('--read /srv/a'));
+
+describe('--idempotency-key', () => {
+  const words = ['run', 'job.py', '--range', '0:3', '--idempotency-key'];
+
+  it('is the key of the submission, which also has --metadata', async () => {
+    const keys: unknown[] = [];
+    const accept = stub.routes['POST /v1/jobs']!;
+    stub.routes['POST /v1/jobs'] = (request, response) => {
+      keys.push(request.headers['idempotency-key']);
+      accept(request, response);
+    };
+    await stub.das([...words, 'night-7', '--metadata', 'order=7', '--metadata', 'user=ada']);
+    expect(keys).toEqual(['night-7']);
+    expect(stub.uploads[0]).toContain('"metadata":{"order":7,"user":"ada"}');
+  });
+
+  it.each([
+    [['two words'], '1 to 255 visible ASCII characters'],
+    [['night-7', '--no-sandbox'], 'add --sandbox'],
+  ])('is refused with %j', async (more, advice) =>
+    expect(await stub.das([...words, ...more])).toMatchObject({ code: 2, err: expect.stringContaining(advice) }),
+  );
+});

@@ -1,6 +1,7 @@
 import { ProblemError } from '@das/api-client';
 import { jobDefaults } from '@das/contracts';
 import { type Context, withOneClient, withoutFlags } from '../../context.js';
+import { UsageError } from '../../core/parse.js';
 import type { Upload } from '../../input/input.js';
 import { createOrigin } from '../../input/origin.js';
 import { type Program, isCommand } from '../../input/program.js';
@@ -30,10 +31,15 @@ export async function run(given: Context<RunFlags>, _: string, typed: readonly s
   const gnuOutput = await openGnuOutput(context, output);
   if (output.dryRun === true) return (await import('./dry-run.js')).printDryRun(context, plan, named, gnuOutput);
   const mode = await chooseMode(context, plan.mode, program.script);
+  if (plan.key !== undefined && mode.isWorkspaceJob)
+    throw new UsageError('--idempotency-key needs a job in a sandbox, because any other job belongs to one command', {
+      field: '--idempotency-key',
+      hint: 'add --sandbox, or use --resume to skip the items that have succeeded',
+    });
   const found = await mode.resolveProgram(words, program);
   const code = gnuOutput ? requireCommand(found) : found;
   const machines = (await mode.narrowMachines?.(plan.machines, code)) ?? plan.machines;
-  const request = { spec, items, script: program.script, acceptsChanges: plan.mode.yes };
+  const request = { spec, items, script: program.script, acceptsChanges: plan.mode.yes, key: plan.key };
   const jobRun = await JobRun.open(context, mode, { ...output, gnuOutput }, machines);
   await jobRun.complete(submitRun(jobRun, request, code, named));
 }
@@ -54,6 +60,7 @@ interface Request {
   readonly script: string | undefined;
   /** `--yes`. */
   readonly acceptsChanges: boolean | undefined;
+  readonly key: string | undefined;
 }
 
 /**
@@ -75,7 +82,7 @@ async function submitRun(run: JobRun, request: Request, given: Program, named: N
     const sent = gnuOutput ? withGnuOutput({ ...program, shown: script }, gnuOutput, mode.isWorkspaceJob) : program;
     // A workspace job first looks for the series of its log, which knows the items by their values.
     if (!mode.isWorkspaceJob && request.acceptsChanges !== true) await gnuOutput?.joblog?.checkNumbers();
-    return { job: await run.submit(createDraft(spec, sent, upload)), upload };
+    return { job: await run.submit({ ...createDraft(spec, sent, upload), key: request.key }), upload };
   } catch (thrown) {
     const code = thrown instanceof ProblemError ? thrown.problem.code : undefined;
     interrupt.onRejected();
