@@ -87,7 +87,35 @@ const submitInSpan = () => trace.getTracer('test').startActiveSpan('upload', asy
   span.spanContext().traceId === (await run(traced.submit('getTraceId', [1])))[0]);
 print([await submitInSpan(), await submitInSpan()]);`;
 
+const cursors = `${head}
+async function* readRows(count, error) {
+  for (let id = 0; id < count; id++) yield { id, count: 1, text: 'é'.repeat(10_000) };
+  if (error) throw error;
+}
+const key = { idempotencyKey: 'cursor-1' };
+const broken = await explain(pool.submit('price', readRows(900, new Error('the cursor is closed')), key));
+const job = await pool.submit('price', readRows(1_000), key);
+const isSame = job.id === (await pool.submit('price', readRows(1_000), key)).id;
+const ids = await das.run((row) => row.id, readRows(1_000), { env: [] });
+deepStrictEqual((await run(job)).map(({ id }) => id), ids);
+print({ broken, isSame, results: ids.length });`;
+
+const diagnostics = `${head}
+const built = das.pool(new URL('./dist/built.js', import.meta.url), options);
+const { built: { status } } = await built.checkReadiness('built', { timeoutMs: 60_000 });
+const job = await built.submit('fail', [1], { retries: 0, tolerate: 1 });
+const lines = await collect(job.logs());
+const [{ reason }] = await collect(job.settled());
+const stacks = [reason.cause.stack, await built.run('fail', 0).catch(({ stack }) => stack)];
+print({ status, stacks, lines: lines.map(({ text, job: id, item }) => [JSON.parse(text).pad.length, id === job.id, item]) });`;
+
 export const poolJobProject = {
+  'dist/built.js': `export function fail(n) { if (n > 0) console.log(JSON.stringify({ pad: 'x'.repeat(25_000) })); throw new Error('no'); }
+//# sourceMappingURL=built.js.map`,
+  // The whole first line comes from line 42.
+  'dist/built.js.map': JSON.stringify({ version: 3, sources: ['../src/built.ts'], names: [], mappings: 'AAyCA' }),
+  'cursors.js': cursors,
+  'diagnostics.js': diagnostics,
   'rows.js': rows,
   'broken.js': "throw new Error('no database'); export const echo = (value) => value;",
   'traced-rows.js': "import './tracing.js'; export * from './rows.js';",

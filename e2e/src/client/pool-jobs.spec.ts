@@ -57,6 +57,15 @@ describe('`Pool.submit`', () => {
     });
   });
 
+  it('sends a large cursor, and leaves neither a job nor its key if the cursor fails', async () => {
+    expect(await run('cursors.js')).toEqual({ broken: 'Error: the cursor is closed', isSame: true, results: 1_000 });
+  });
+
+  it('is ready, names the sources of a build in its stacks, and delivers whole log lines', async () => {
+    const stack = expect.stringContaining('src/built.ts:42:1');
+    expect(await run('diagnostics.js')).toEqual({ status: 'up', stacks: [stack, stack], lines: [[25_000, true, 0]] });
+  });
+
   it('runs each job in the trace of its own caller', async () => {
     expect(await run('traces.js')).toEqual([true, true]);
   });

@@ -10,10 +10,11 @@ import {
 import { type Failure, type JobEvent, type JobOutcome, type JobView, api } from '@das/contracts';
 import { ItemError, JobError, WorkspaceError } from './errors.js';
 import { type CodeFacts, explainFailure } from './hints.js';
+import { followLogEvents, toLogLines } from './job-log.js';
 import type { JobSource } from './job-source.js';
 import type { JobRequest, Launch, StartedJob } from './launcher.js';
 import { type Envelope, isEnvelope, isPoolJob } from './pool/job-format.js';
-import type { Settled } from './types.js';
+import type { LogLine, Settled } from './types.js';
 
 /** The members of `Connection` that a job uses. That class returns jobs, so this file cannot import it. */
 interface JobConnection extends ClusterClient {
@@ -48,6 +49,11 @@ export class ClusterJob implements JobSource {
   async followLog(onLog: (line: string) => void, signal: AbortSignal): Promise<void> {
     const body = readWithFailover(this.connection, api.getLogs, { job: this.id, follow: true }, { signal });
     for await (const line of splitLines(body)) onLog(line);
+  }
+
+  async *readLog(signal: AbortSignal): AsyncGenerator<LogLine, void> {
+    const view = await this.read(signal);
+    yield* toLogLines(followLogEvents(this.connection, this.id, signal), view);
   }
 
   cancel(signal: AbortSignal): Promise<JobView> {

@@ -1,6 +1,6 @@
 import type { JobEvent, JobView } from '@das/contracts';
 import type { CodeFacts } from './hints.js';
-import type { Settled } from './types.js';
+import type { LogLine, Settled } from './types.js';
 
 /** The job behind a handle. It runs in the cluster, or in this process for a test. */
 export interface JobSource {
@@ -10,6 +10,7 @@ export interface JobSource {
   /** Calls `onEvent` for the past and the future events of the job. Resolves with the ended job. */
   follow(onEvent: (event: JobEvent) => void, signal: AbortSignal): Promise<JobView>;
   followLog(onLog: (line: string) => void, signal: AbortSignal): Promise<void>;
+  readLog(signal: AbortSignal): AsyncIterable<LogLine>;
   cancel(signal: AbortSignal): Promise<JobView>;
   resume(signal: AbortSignal): Promise<JobView>;
   /** Returns the new job. `key` is its idempotency key. */

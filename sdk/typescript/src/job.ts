@@ -4,7 +4,7 @@ import { createJobError } from './cluster-job.js';
 import { type ProgressEvent, ProgressReader, isPaused, toStatus } from './job-progress.js';
 import type { JobSource } from './job-source.js';
 import { checkKey } from './submission.js';
-import type { CallOptions, JobProgress, JobStatus, RetryOptions, Settled, WaitOptions } from './types.js';
+import type { CallOptions, JobProgress, JobStatus, LogLine, RetryOptions, Settled, WaitOptions } from './types.js';
 
 /** Interval at which a reader that waits for output asks whether its job is paused (ms). */
 const pauseCheckMs = 5_000;
@@ -120,6 +120,15 @@ export class Job<Result = unknown> {
     return this.#owner.stream(signal, (stop) =>
       this.#readUnlessOrphaned(stop, (one) => this.#source.readOutput(stream, one)),
     );
+  }
+
+  /**
+   * Yields the lines that the code has printed, from the first one until the job ends, also if it fails.
+   * @example for await (const { text, ...source } of job.logs()) logger.info({ ...JSON.parse(text), ...source });
+   * @throws ProblemError, NoClusterError.
+   */
+  logs({ signal }: CallOptions = {}): AsyncGenerator<LogLine, void> {
+    return this.#owner.stream(signal, (stop) => this.#source.readLog(stop));
   }
 
   #report(event: ProgressEvent, { onProgress }: WaitOptions, stop: AbortController): void {

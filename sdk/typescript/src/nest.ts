@@ -10,6 +10,7 @@ import {
   ServiceUnavailableException,
 } from '@nestjs/common';
 import { Das } from './index.js';
+import { DasHealthIndicator } from './nest/health-indicator.js';
 import { JobEndedHandlers } from './nest/job-ended-handlers.js';
 import { DAS_OPTIONS, type DasModuleOptions, createClient } from './nest/options.js';
 import { PoolStarter } from './nest/pool-starter.js';
@@ -21,6 +22,7 @@ import {
 } from './nest/provider-pool.js';
 import { RunningListenersModule } from './nest/running-listeners.js';
 
+export { DasHealthIndicator };
 export { OnJobEnded, type OnJobEndedOptions } from './nest/on-job-ended.js';
 export { InjectJobs, type JobMethod, Jobs, getJobsToken } from './nest/jobs.js';
 export { type NatsAccess, type NatsClientOptions, createNatsOptions } from './nest/nats-options.js';
@@ -34,7 +36,11 @@ export interface DasModuleAsyncOptions
   extends Pick<ModuleMetadata, 'imports'>, Pick<FactoryProvider<DasModuleOptions>, 'inject' | 'useFactory'> {}
 
 /** Provides {@link Das} to all modules of an application. It connects at the start, and closes the client at the shutdown. */
-@Module({ imports: [RunningListenersModule], providers: [PoolStarter, JobEndedHandlers] })
+@Module({
+  imports: [RunningListenersModule],
+  providers: [PoolStarter, JobEndedHandlers, DasHealthIndicator],
+  exports: [DasHealthIndicator],
+})
 export class DasModule implements BeforeApplicationShutdown, OnApplicationShutdown {
   constructor(@Inject(Das) private readonly das: Das) {}
 

@@ -140,6 +140,18 @@ export interface StartOptions {
   readonly waitMs?: number | undefined;
 }
 
+/** The options of a readiness check. */
+export interface ReadinessOptions {
+  /** Time after which the status is `down` (ms, default: 1,000). */
+  readonly timeoutMs?: number | undefined;
+}
+
+/** The result of a readiness check, in the format of the health indicators of `@nestjs/terminus`. */
+export type Readiness<Key extends string = string> = Record<
+  Key,
+  { status: 'up' } | { status: 'down'; message: string }
+>;
+
 /** The options of closing a pool. */
 export interface CloseOptions {
   /** Maximum time to wait for unsettled calls (ms, default: 30,000). Then they fail, and their workers are stopped. */
@@ -192,6 +204,24 @@ export interface JobProgress extends Progress {
   readonly state: JobStatus['state'];
   /** The reason for a wait or a failure, as a sentence. */
   readonly reason?: string | undefined;
+}
+
+/** A line that the code of a job has printed. */
+export interface LogLine {
+  /** The line as it was printed, without its line break. Only the values of `env` are masked. */
+  readonly text: string;
+  readonly stream: 'stdout' | 'stderr';
+  readonly job: string;
+  /** The items that a worker got together, one of which has printed the line. They count from 0, and `to` is excluded. */
+  readonly items?: { readonly from: number; readonly to: number };
+  /** Set if `items` is a single item. */
+  readonly item?: number;
+  /** The OpenTelemetry trace of the job. */
+  readonly traceId: string | undefined;
+  /** The ID of the node. */
+  readonly node: string;
+  /** By the clock of the node (ms since 1970). */
+  readonly at: number;
 }
 
 /** The options of waiting for a job. If a callback throws, the wait fails with its error. */

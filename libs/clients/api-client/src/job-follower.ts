@@ -19,16 +19,18 @@ export const retryPauseMs = 300;
 /** Reading fails after this number of consecutive interruptions without new data. */
 export const stallsMax = 10;
 
+type OnEvent = (event: JobEvent) => unknown;
+
 /**
  * Calls `onEvent` once for each event of a job, until the job has ended. If a node becomes unavailable, continues on another node. Resolves
  * with the ended job. With `stderrUntil`, the events include standard error, until that signal aborts. With `output`, they include
- * the live output of a command, and with `logs` all that the code prints.
+ * the live output of a command, and with `logs` all that the code prints. If `onEvent` returns a promise, the next event waits for it.
  * @throws ProblemError, NoClusterError.
  */
 export async function followJob(
   client: ClusterClient,
   id: string,
-  onEvent: (event: JobEvent) => void,
+  onEvent: OnEvent,
   signal?: AbortSignal,
   {
     stderrUntil,
@@ -54,7 +56,7 @@ async function readEvents(
   client: ClusterClient,
   request: { readonly job: string; readonly stderr?: boolean; readonly output?: boolean; readonly logs?: boolean },
   after: string | undefined,
-  onEvent: (event: JobEvent) => void,
+  onEvent: OnEvent,
   signal?: AbortSignal,
 ): Promise<string | undefined> {
   let last = after;
@@ -70,7 +72,7 @@ async function readEvents(
     const watch = () => callAfterSilence(client.clock, responseTimeoutMs, () => broken.abort());
     for await (const event of readServerEvents(withWatch(body, watch))) {
       last = event.id ?? last;
-      report(event);
+      await report(event);
     }
   } catch (thrown) {
     if (thrown instanceof NoClusterError) throw thrown;
@@ -96,16 +98,16 @@ export async function readPastEvents(
 }
 
 /** Returns the function that passes on the events of one stream. Its first invalid event becomes a note, and the others are skipped. */
-function createEventReporter(client: ClusterClient, job: string, onEvent: (event: JobEvent) => void) {
+function createEventReporter(client: ClusterClient, job: string, onEvent: OnEvent) {
   let hasNoted = false;
-  return ({ data }: ServerEvent): void => {
+  return ({ data }: ServerEvent): unknown => {
     const parsed = jobEventSchema.safeParse(JSON.parse(data));
     if (parsed.success) return onEvent(parsed.data);
-    if (hasNoted) return;
+    if (hasNoted) return undefined;
     hasNoted = true;
     const what = 'this client skips events that it cannot read; update it to the version of the cluster';
     const { message } = createValidationFault(parsed.error, what);
-    onEvent({ event: 'note', job: job as JobEvent['job'], at: client.clock.now(), message });
+    return onEvent({ event: 'note', job: job as JobEvent['job'], at: client.clock.now(), message });
   };
 }
 

@@ -42,6 +42,11 @@ describe('the code of a pool', () => {
     });
   });
 
+  it('has the source maps of its modules, and no others', async () => {
+    write({ 'dist/pool/pool.js.map': '{}', 'dist/pool/pool.spec.js.map': '{}' });
+    expect((await follow('')).modules).toEqual(['dist/pool/pool.js', 'dist/pool/pool.js.map']);
+  });
+
   it.each([
     "[dir + '/../**/*.subscriber.js']",
     "'**/*.entity{.ts,.js}'",

@@ -17,6 +17,9 @@ const isModule = (path: string): boolean => /\.[cm]?[jt]s$/.test(path) && !/\.d\
 const testPattern = /[.-](spec|test)\.[cm]?[jt]s$/;
 /** Generated code, such as a client of Prisma, opens these files next to itself. */
 const companionPattern = /\.(wasm|node|prisma)$/;
+/** A source map lets the stacks of a module name its source. */
+const isCompanion = (path: string, sent: ReadonlySet<string>): boolean =>
+  companionPattern.test(path) || (path.endsWith('.map') && sent.has(path.slice(0, -'.map'.length)));
 /** Maximum number of entries that one search reads, so that a folder of data does not delay a pool. */
 const entriesMax = 20_000;
 
@@ -116,7 +119,7 @@ class Project {
           const { value: first } = await this.#walk(path).next();
           if (first !== undefined) leftOut.add(`${path}/**/*${extname(first)}`);
         } else if (isModule(path)) leftOut.add(`${folder}/*${extname(path)}`);
-        else if (own.has(folder) && entry.isFile() && companionPattern.test(path) && this.maySend(path))
+        else if (own.has(folder) && entry.isFile() && isCompanion(path, sent) && this.maySend(path))
           companions.push(path);
       }
     return { companions, leftOut: [...leftOut].sort() };

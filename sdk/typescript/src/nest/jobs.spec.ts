@@ -1,12 +1,12 @@
 import { once } from 'node:events';
 import { Agent, type IncomingMessage, type Server, get } from 'node:http';
 import { text } from 'node:stream/consumers';
-import { Controller, Injectable, Module, Param, Sse } from '@nestjs/common';
+import { Controller, Inject, Injectable, Module, Param, Sse } from '@nestjs/common';
 import { Test } from '@nestjs/testing';
 import { from, map } from 'rxjs';
 import request from 'supertest';
 import { type EndedJobView, Fail, isRepeat } from '../index.js';
-import { DasModule, InjectJobs, type Jobs, OnJobEnded } from '../nest.js';
+import { DasHealthIndicator, DasModule, InjectJobs, type Jobs, OnJobEnded } from '../nest.js';
 
 const gate = Promise.withResolvers<void>();
 
@@ -38,7 +38,10 @@ class RowsModule {}
 class ImportsController {
   onEnded = (_job: EndedJobView): void => undefined;
 
-  constructor(@InjectJobs(Rows) readonly jobs: Jobs<Rows>) {}
+  constructor(
+    @InjectJobs(Rows) readonly jobs: Jobs<Rows>,
+    @Inject(DasHealthIndicator) readonly health: DasHealthIndicator,
+  ) {}
 
   @Sse(':id')
   async follow(@Param('id') id: string) {
@@ -67,6 +70,25 @@ async function start(sandbox = true, network = false) {
 }
 
 describe('the jobs of a provider without a cluster', () => {
+  it('are not created if their cursor fails, so that its key stays free', async () => {
+    const { app, controller } = await start();
+    async function* readRows(): AsyncGenerator<{ id: number }, void> {
+      yield { id: 1 };
+      throw new Error('the cursor is closed');
+    }
+    const options = { idempotencyKey: 'upload-1' };
+    await expect(controller.jobs.submit('save', readRows(), options)).rejects.toThrow('the cursor is closed');
+    const job = await controller.jobs.submit('save', [{ id: 1 }, { id: 2 }], options);
+    expect(await job.wait()).toMatchObject({ id: 'j-local00001', items: { total: 2 } });
+    await app.close();
+  });
+
+  it('have a health indicator, which each module can inject', async () => {
+    const { app, controller } = await start();
+    expect(await controller.health.checkReadiness('das')).toEqual({ das: { status: 'up' } });
+    await app.close();
+  });
+
   it('reach the handler of their name, and their retry names them', async () => {
     const { app, controller } = await start();
     const awaitEnd = () => new Promise<EndedJobView>((resolve) => (controller.onEnded = resolve));

@@ -55,6 +55,11 @@ export class LocalCaller implements Caller {
     return Promise.resolve(true);
   }
 
+  /** The module has loaded before this object exists. */
+  findObstacle(): Promise<undefined> {
+    return Promise.resolve(undefined);
+  }
+
   watchWorkers(): () => void {
     return () => undefined;
   }

@@ -1,7 +1,7 @@
 import { Inject, Injectable, type OnModuleInit } from '@nestjs/common';
 import { ModulesContainer } from '@nestjs/core';
 import { Das } from '../das.js';
-import { ProviderPool } from './provider-pool.js';
+import { listProviderPools } from './provider-pool.js';
 import { workerModuleKey } from './worker.js';
 
 /** Starts all pools of the application at the same time. Nest initializes global modules first, so this precedes the hooks of the user. */
@@ -16,9 +16,7 @@ export class PoolStarter implements OnModuleInit {
   async onModuleInit(): Promise<void> {
     // Each worker would start a further worker for each nested pool, and two pools that use each other would never finish.
     if (Reflect.has(globalThis, workerModuleKey)) return;
-    const pools = [...this.modules.values()].flatMap(
-      ({ providers }) => (providers.get(ProviderPool)?.instance as ProviderPool | undefined) ?? [],
-    );
+    const pools = listProviderPools(this.modules);
     try {
       await Promise.all(pools.map(async (pool) => pool.start()));
     } catch (thrown) {

@@ -55,6 +55,12 @@ export class ProviderPool implements OnApplicationShutdown {
   }
 }
 
+/** Returns the pools of an application. @internal */
+export const listProviderPools = (modules: ModulesContainer): ProviderPool[] =>
+  [...modules.values()].flatMap(
+    ({ providers }) => (providers.get(ProviderPool)?.instance as ProviderPool | undefined) ?? [],
+  );
+
 /** Returns a module that exports a `Remote` and a `Jobs` for each of `providers`. @internal */
 export function createPoolModule({
   imports = [],

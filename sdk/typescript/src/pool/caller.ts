@@ -9,6 +9,8 @@ export interface Caller {
   watchWorkers(listener: () => void): () => void;
   /** See `Pool.start`. The module must have the providers with these names. */
   start(providers: readonly string[], waitMs?: number): Promise<boolean>;
+  /** Returns the reason why the pool cannot run calls, or undefined if it can. Takes at most `timeoutMs`, and never rejects. */
+  findObstacle(timeoutMs: number): Promise<string | undefined>;
   call(name: string, args: readonly unknown[], signal?: AbortSignal): Promise<unknown>;
   /** Waits at most `graceMs` for the unsettled calls, lets the others fail, and stops the workers. */
   close(graceMs: number): Promise<void>;

@@ -116,6 +116,36 @@ function setUp(options: PoolOptions = {}) {
 
 const settle = (call: Promise<unknown>): Promise<unknown> => call.catch((error: unknown) => error);
 
+describe('the readiness of a pool', () => {
+  const down = (reason: string) => ({ images: { status: 'down', message: expect.stringContaining(reason) } });
+
+  it('waits for one load of the module, and then makes no call', async () => {
+    const { cluster, pool } = setUp();
+    const early = pool.checkReadiness('images');
+    const job = await cluster.waitForItems(0, 1);
+    cluster.clock.advance(1_000);
+    expect(await early).toEqual(down('no worker has loaded the module yet'));
+    const later = pool.checkReadiness('images');
+    await job.run(0);
+    expect(await later).toEqual({ images: { status: 'up' } });
+    expect(await pool.checkReadiness('images')).toEqual({ images: { status: 'up' } });
+    expect(job.items).toHaveLength(1);
+    cluster.request = () => new Promise(() => undefined);
+    const unanswered = pool.checkReadiness('images');
+    cluster.clock.advance(1_000);
+    expect(await unanswered).toEqual(down('the cluster has not responded'));
+  });
+
+  it('names the error of the module, and ends with the pool', async () => {
+    const { cluster, pool } = setUp();
+    const checking = pool.checkReadiness('images');
+    await (await cluster.waitForItems(0, 1)).failLoad(0);
+    expect(await checking).toEqual(down('no database'));
+    await pool.close();
+    expect(await pool.checkReadiness('images')).toEqual(down('it is closed'));
+  });
+});
+
 describe('a pool', () => {
   it('gives each call its own outcome, in one job', async () => {
     const { cluster, pool } = setUp();

@@ -11,6 +11,7 @@ import type { Caller } from './caller.js';
 import { captureContext } from './job-values.js';
 import { LoadPauses } from './load-pauses.js';
 import { defaultStartMs, waitForStart } from './pool-start.js';
+import { ReadinessCheck } from './readiness.js';
 import { SendLimit } from './send-limit.js';
 import type { Session } from './session.js';
 import { Sessions } from './sessions.js';
@@ -37,6 +38,7 @@ export class Dispatcher implements Caller {
   readonly #limit = new SendLimit();
   readonly #sessions: Sessions;
   readonly #pauses: LoadPauses;
+  readonly #readiness: ReadinessCheck;
   readonly #unsettled = new Set<Call>();
   /** The calls that no session has, the oldest first. */
   #unsent = new Set<Call>();
@@ -53,9 +55,16 @@ export class Dispatcher implements Caller {
     private readonly warn: (message: string) => void = connection.note,
   ) {
     this.#pauses = new LoadPauses(connection.clock, () => this.#changes.notify());
+    this.#readiness = new ReadinessCheck(connection, async () => {
+      if (this.#isClosing) throw createClosedError();
+      return this.#enqueue(startCallName, []).result;
+    });
     this.#sessions = new Sessions(connection, () => startJob(this.#closed.signal), {
       onOutcome: () => this.#countOutcome(),
-      onLoaded: () => this.#pauses.reset(),
+      onLoaded: () => {
+        this.#pauses.reset();
+        this.#readiness.noteLoaded();
+      },
       onLoadFailed: (error) => this.#countLoadFailure(error),
       onEnd: (session) => this.#putBack(session),
     });
@@ -76,6 +85,11 @@ export class Dispatcher implements Caller {
     const { connection, warn, options } = this;
     const pool = { name: options.name ?? 'pool', connection, warn, findJob: () => this.#sessions.current?.jobId };
     return waitForStart(pool, this.#enqueue(startCallName, providers).result, waitMs);
+  }
+
+  async findObstacle(timeoutMs: number): Promise<string | undefined> {
+    const obstacle = this.#isClosing ? 'it is closed' : await this.#readiness.findObstacle(timeoutMs);
+    return obstacle && `the pool ${this.options.name ?? 'pool'} is not ready: ${obstacle}`;
   }
 
   async call(name: string, args: readonly unknown[], signal?: AbortSignal): Promise<unknown> {
@@ -152,6 +166,7 @@ export class Dispatcher implements Caller {
 
   /** If the module is broken, the waiting calls fail too. Otherwise each of them would wait for a pause and a worker of its own. */
   #countLoadFailure(error: unknown): void {
+    this.#readiness.noteLoadFailure(error);
     if (this.#pauses.countFailure()) for (const call of this.#unsent) call.reject(error);
   }
 

@@ -1,8 +1,17 @@
 import { unlessAborted } from '@das/platform/basics';
 import type { Job } from '../job.js';
-import type { CallOptions, CloseOptions, PoolMapOptions, PoolSubmitOptions, StartOptions } from '../types.js';
+import type {
+  CallOptions,
+  CloseOptions,
+  PoolMapOptions,
+  PoolSubmitOptions,
+  Readiness,
+  ReadinessOptions,
+  StartOptions,
+} from '../types.js';
 import type { OpenPool } from './caller.js';
 import { mapCalls } from './map-calls.js';
+import { checkReadiness } from './readiness.js';
 
 // oxlint-disable-next-line no-explicit-any -- Only `any` accepts all functions, and still lets a caller pass arguments.
 export type AnyFunction = (...args: any[]) => unknown;
@@ -38,6 +47,15 @@ export class Pool<Module = Record<string, AnyFunction>> {
   start({ waitMs }: StartOptions = {}): Promise<boolean> {
     const signal = this.#signal;
     return unlessAborted(signal, this.#open.caller.start([], waitMs), () => signal?.reason as Error);
+  }
+
+  /**
+   * For a readiness probe. The status is `up` if the cluster responds and a worker has loaded the module. Otherwise the check starts a
+   * worker, as {@link start} does. Never rejects.
+   * @example this.health.check([() => images.checkReadiness('images')]) // With @nestjs/terminus
+   */
+  checkReadiness<Key extends string>(key: Key, options?: ReadinessOptions): Promise<Readiness<Key>> {
+    return checkReadiness([this.#open.caller], key, options);
   }
 
   /**
@@ -106,6 +124,11 @@ export class FunctionPool<F extends AnyFunction> {
   /** See {@link Pool.start}. */
   start(options?: StartOptions): Promise<boolean> {
     return this.#pool.start(options);
+  }
+
+  /** See {@link Pool.checkReadiness}. */
+  checkReadiness<Key extends string>(key: Key, options?: ReadinessOptions): Promise<Readiness<Key>> {
+    return this.#pool.checkReadiness(key, options);
   }
 
   /** See {@link Pool.run}. */

@@ -35,7 +35,10 @@ export function createWorkerScript(source: PoolSource): GeneratedScript {
   return { module: { file, packages: nestModule === undefined ? [] : ['@nestjs/core', '@nestjs/common'] }, createText };
 }
 
-/** The user's function begins in the first line, so that a stack counts its lines. It sees no name of the bundle. */
+/**
+ * The user's function begins in the first line, so that a stack counts its lines. It sees no name of the bundle. Source maps are on
+ * before the module loads, but not for packages, whose maps would slow down each start of a worker.
+ */
 const compose = (load: string, gaps: WorkerGaps, restoresContext: boolean): string =>
   `${prelude} const __load = ${load};
 const __worker = ((exports) => {
@@ -43,5 +46,6 @@ ${DAS_POOL_WORKER}
 return exports;
 })({});
 const __facts = { ...${JSON.stringify({ ...gaps, restoresContext })}, folder: __dirname };
+require('node:module').setSourceMapsSupport(true);
 exports.map = __worker.createMap(require('das'), __facts, (guards) => __load(__worker, guards));
 `;

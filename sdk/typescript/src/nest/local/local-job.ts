@@ -80,6 +80,11 @@ export class LocalJob implements JobSource {
     return Promise.resolve();
   }
 
+  /** See {@link followLog}. */
+  async *readLog(): AsyncGenerator<never, void> {
+    yield* [];
+  }
+
   cancel(): Promise<JobView> {
     return Promise.resolve(this.#finish({ state: 'cancelled' }));
   }
