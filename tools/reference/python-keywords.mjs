@@ -4,7 +4,9 @@ import { getOptionName, optionFields } from '../../libs/foundation/contracts/dis
 /** Calls are Python, and are never reduced. */
 const needsOfOthers = new Set(['command', 'lines', 'reduce', 'steps']);
 /** The client decides these options itself, because they concern the job as a whole, or its results as JSON. */
-const withoutKeyword = new Set('python outputFiles shareWorkers strictJson resume tolerate halt deadlineMs'.split(' '));
+const withoutKeyword = new Set(
+  'python outputFiles shareWorkers strictJson resume tolerate halt deadlineMs delayMs startAt'.split(' '),
+);
 /** These keywords are parameters of their own, because their position or meaning differs among the classes. */
 const parameters = new Set(['name', 'max_workers']);
 
@@ -59,6 +61,7 @@ const units = {
   duration: ['float', 'a number of seconds'],
   size: ['int | str', "bytes, or a size such as '4G'"],
   path: ['str | Path'],
+  quotas: ['Sequence[Mapping[str, str | int]]'],
   paths: ['Sequence[str | Path]'],
   labels: ['Mapping[str, str | Sequence[str]]'],
   variables: ['Mapping[str, str] | Sequence[str]', 'names with values, or names of variables of this process'],

@@ -216,6 +216,8 @@ export const jobViewSchema = z.object({
   waiting: waitingSchema.optional(),
   options: changeableOptionsSchema.optional().describe('options that `jobs.set` can change; omitted once it cannot'),
   createdAt: z.string().describe('UTC, ISO 8601'),
+  tenant: z.string().optional(),
+  startAt: z.string().optional().describe('start time of a delayed job; UTC, ISO 8601'),
   deadlineAt: z.string().optional().describe('time at which the job fails if it has not ended; UTC, ISO 8601'),
   finishedAt: z.string().optional(),
   wallMs: z.number().optional().describe('time from creation to end (ms)'),

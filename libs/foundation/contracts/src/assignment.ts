@@ -31,6 +31,9 @@ const assigned = attemptRefSchema.extend({
   from: z.int(),
   to: z.int(),
   tries: z.int(),
+  pauses: count('number of the `tries` that have used no retry').optional(),
+  itemsAtOnce: z.int().min(1).optional().describe('a quota permits only this many running items, fewer than usual'),
+  startGapMs: z.number().optional().describe('each item needs a start time, because a quota has a rate with this gap'),
   isRepeat: z.boolean().optional().describe('the items may have run before, and may have had effects'),
   /** Number of items of the job. Omitted until the number is final. The script's `gather` gets it as `len(results)`. */
   items: count('number of items').optional(),

@@ -5,7 +5,7 @@ import { digestSchema, jobIdSchema } from './values/ids.js';
 import { jobDefaults } from './values/job-defaults.js';
 import { limits } from './values/limits.js';
 import { type JobOption, defineOption } from './values/option.js';
-import { haltPattern } from './values/option-text.js';
+import { haltPattern } from './values/option-units.js';
 import { originSchema } from './origin.js';
 import { resourceLimitsSchema } from './values/resources.js';
 import { schedulingOptions } from './values/scheduling-options.js';
@@ -183,7 +183,7 @@ export const jobOptionsSchema = z.strictObject({
     flag: '--deadline',
     unit: 'duration',
     group: 'failures',
-    help: 'time after its creation at which the job fails if it has not ended',
+    help: 'time after its submission or its start time at which the job fails if it has not ended',
     fallback: 'none',
   }),
   ...schedulingOptions,
@@ -270,4 +270,6 @@ export const changeableOptionsSchema = jobOptionsSchema.pick({
   rate: true,
   tolerate: true,
   deadlineMs: true,
+  delayMs: true,
+  startAt: true,
 });

@@ -5,6 +5,7 @@ import { storedOptionsSchema } from './job-options.js';
 import { remoteUseSchema, pinSchema } from './values/remote/stored-fit.js';
 import { count, digestSchema, jobIdSchema, nodeIdSchema, partIdSchema } from './values/ids.js';
 import { languageSchema } from './values/language.js';
+import { quotaStateSchema } from './values/quotas.js';
 import { limits } from './values/limits.js';
 import { repeatCauseSchema, repeatCountsSchema } from './values/repeats.js';
 import { rangesSchema } from './values/ranges.js';
@@ -282,7 +283,13 @@ export const jobRecordSchema = z.object({
   sandboxes: weakSandboxesSchema,
   command: commandRunSchema.optional().describe('for a command that runs once, after its start'),
   createdAt: z.number().describe('database clock, ms'),
-  ageMs: count('time since the creation when the store read the job, for a job with a deadline (ms)').optional(),
+  startAt: z.number().optional().describe('for a delayed job: its start time (database clock, ms)'),
+  startsInMs: count('time until the start when the store read the job (ms); omitted if it has passed').optional(),
+  ageMs: count('time since the creation or the start time when the store read a job with a deadline (ms)').optional(),
+  quotas: z.array(quotaStateSchema).optional().describe('for the leader: the quotas of the job that the store has'),
+  follows: jobIdSchema
+    .optional()
+    .describe('for the leader: the unfinished job before this one in the line of a tenant'),
   isUnreadable: z.boolean().optional().describe('`spec` is a placeholder for lists, and `failure` has the reason'),
   isOverdue: z.boolean().optional().describe('the lease or the idle time of an open job has run out'),
   finishedAt: z.number().optional(),
@@ -297,6 +304,7 @@ export const openPartSchema = z.object({
   to: count('end of the range (exclusive)'),
   tries: count('number of earlier failures of its items'),
   avoid: nodeIdSchema.optional().describe('node of the last failure; other nodes are preferred'),
+  pauses: count('number of the `tries` that have paused a quota, and so have used no retry').optional(),
   needsMemory: z.boolean().optional().describe('the item was stopped for memory, so its retry occupies more slots'),
   runsAlone: z.boolean().optional().describe('the worker of the item has died, so its retry takes no place'),
   returns: count('number of times that a node returned the part unfinished').optional(),
@@ -316,6 +324,13 @@ export const openPartSchema = z.object({
   cooldownMs: count('time until the next attempt of a retry may start (ms)').optional(),
 });
 export type OpenPart = z.infer<typeof openPartSchema>;
+
+/** Returns the number of earlier failures of a part that count against the option `retries`. */
+export const countUsedRetries = ({ tries, pauses = 0 }: Pick<OpenPart, 'tries' | 'pauses'>): number => tries - pauses;
+
+/** Returns whether the leader need not know a job yet, because its start is far away. */
+export const isAsleep = ({ startsInMs = 0, spec }: Pick<JobRecord, 'startsInMs' | 'spec'>): boolean =>
+  startsInMs > limits.wakeAheadMs && spec.cancelling === undefined;
 
 /** Counts of a job's items and parts. The leader compares `failed` with the option `tolerate` of the job. */
 export const jobCountsSchema = z.object({

@@ -7,6 +7,7 @@ import { jobChangesSchema, partsPageSchema } from '../store/index.js';
 import { reportSchema, timelineSchema, timelineLimits } from '../timeline.js';
 import { jobCursorSchema, jobIdSchema, partIdSchema, nodeIdSchema } from '../values/ids.js';
 import { defineApiOperation, defineRoute } from './define.js';
+import { nameSchema } from '../values/quotas.js';
 import { limit, ofJob, text, wholeNumber } from './fields.js';
 
 export const listJobs = defineApiOperation('jobs.list', {
@@ -16,6 +17,7 @@ export const listJobs = defineApiOperation('jobs.list', {
   request: z.strictObject({
     state: jobStateSchema.optional(),
     once: z.boolean().optional().describe('if true, only commands that run once; if false, only other jobs'),
+    tenant: nameSchema.optional().describe('only jobs of this tenant'),
     folder: text.max(4_096).optional().describe('only jobs that belong to this folder'),
     sample: z.boolean().optional().describe('only samples, which other lists omit'),
     owner: text

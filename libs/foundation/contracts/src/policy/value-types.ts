@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { nodeIdSchema } from '../values/ids.js';
 import { limits } from '../values/limits.js';
-import { optionUnits } from '../values/option-text.js';
+import { optionUnits } from '../values/option-units.js';
 
 /** Converts the text of a policy to its value. */
 export interface ValueType<Value> {

@@ -12,7 +12,7 @@ export const changeableFields = listOptionFields(changeableOptionsSchema);
 
 const orDefault = <Value extends z.ZodType>(option: z.ZodOptional<Value>) =>
   option.unwrap().nullable().optional().describe(`${option.description}; null restores the default`);
-const { priority, concurrency, rate, tolerate, deadlineMs } = changeableOptionsSchema.shape;
+const { priority, concurrency, rate, tolerate, deadlineMs, delayMs, startAt } = changeableOptionsSchema.shape;
 
 /** New values for options of a job. An omitted option keeps its value. */
 export const jobChangesSchema = z.strictObject({
@@ -27,12 +27,14 @@ export const jobChangesSchema = z.strictObject({
   rate: orDefault(rate),
   tolerate: orDefault(tolerate),
   deadlineMs: orDefault(deadlineMs),
+  delayMs: orDefault(delayMs),
+  startAt: orDefault(startAt),
 });
 export type JobChanges = z.infer<typeof jobChangesSchema>;
 
-/** Changes options of a job that has not ended. A repeated request has the outcome `same`. */
+/** Changes options of a job that has not ended. A repeated request has the outcome `same`. A start time that has passed is `started`. */
 export const changeJob = defineOperation(
   'store.change-job',
   z.object({ job: jobIdSchema, changes: jobChangesSchema }),
-  z.object({ outcome: z.enum(['changed', 'same', 'ended']), job: jobRecordSchema }),
+  z.object({ outcome: z.enum(['changed', 'same', 'ended', 'started']), job: jobRecordSchema }),
 );

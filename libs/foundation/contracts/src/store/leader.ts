@@ -121,18 +121,27 @@ export const advanceJob = defineOperation(
   { claims: ({ leaderRef }) => ({ node: leaderRef.leader }) },
 );
 
+const jobsPageSchema = z.object({
+  jobs: z.array(z.object({ record: jobRecordSchema, counts: jobCountsSchema })),
+  more: z.boolean(),
+});
+const newOptions = nodeIdentity.newOptions.describe('those that the leader knows; a job with others is unreadable');
+
+/** Returns a page of the delayed jobs that start soon. From then on, {@link loadJobs} lists them instead. */
+export const wakeJobs = defineOperation('store.wake-jobs', z.object({ newOptions }), jobsPageSchema);
+
 /**
  * Returns a page of the jobs that have not ended, in order of creation. Jobs in the state `submitted` are omitted, because their input is
- * not complete.
+ * not complete. So are delayed jobs before {@link wakeJobs}.
  */
 export const loadJobs = defineOperation(
   'store.load-jobs',
   z.object({
     after: jobIdSchema.optional(),
     job: jobIdSchema.optional().describe('return only this job, in any state'),
-    newOptions: nodeIdentity.newOptions.describe('those that the leader knows; a job with others is unreadable'),
+    newOptions,
   }),
-  z.object({ jobs: z.array(z.object({ record: jobRecordSchema, counts: jobCountsSchema })), more: z.boolean() }),
+  jobsPageSchema,
 );
 
 /**

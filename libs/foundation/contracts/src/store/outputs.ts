@@ -119,11 +119,17 @@ export const keepResults = defineOperation(
   z.object({}),
 );
 
+const retryAfterSchema = z.int().min(0).max(limits.retryAfterMsMax);
+
 /** The request of a script for a failed item: no retry (`das.Fail`), or a pause before the retry (`das.Retry`). */
 export const retryDirectiveSchema = z
-  .union([z.literal([false, 'memory', 'newWorker', 'alone']), z.int().min(0).max(limits.retryAfterMsMax)])
+  .union([
+    z.literal([false, 'memory', 'newWorker', 'alone']),
+    retryAfterSchema,
+    z.object({ pauseMs: retryAfterSchema.nullable() }),
+  ])
   .describe(
-    'false: the item is not tried again; a number: pause before the next try (ms); memory: it needs more slots, because it was stopped for memory; newWorker: it runs once more although it has no retry left, because it had no effect and an earlier job of its worker may be the cause; alone: it gets a worker to itself, because a worker with items of other jobs has died',
+    'false: the item is not tried again; a number: pause before the next try (ms); an object: the first quota of the job pauses too, and no retry is used; memory: it needs more slots, because it was stopped for memory; newWorker: it runs once more although it has no retry left, because it had no effect and an earlier job of its worker may be the cause; alone: it gets a worker to itself, because a worker with items of other jobs has died',
   );
 
 const commitNumber = count('position of a commit among the commits of its job that store results of items, from 1');

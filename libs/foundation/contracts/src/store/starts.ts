@@ -6,8 +6,8 @@ import { jobIdSchema } from '../values/ids.js';
 export const startLimits = { countMax: 32, leadMsMax: 10_000 } as const;
 
 /**
- * Reserves the next start times of a job with a rate. No time is given out twice, so a repeated request only leaves some times unused. A
- * job without a rate has the gap 0.
+ * Reserves the next start times of a job, under its own rate and those of its quotas. No time is given out twice, so a repeated request only
+ * leaves some times unused. A job without a rate has the gap 0.
  */
 export const reserveStarts = defineOperation(
   'store.reserve-starts',
@@ -18,6 +18,7 @@ export const reserveStarts = defineOperation(
   }),
   z.object({
     firstAt: z.number().describe('first start time (ms since 1970, database clock)'),
+    count: z.int().optional().describe('set if fewer times are reserved than asked; with 0, ask again at `firstAt`'),
     gapMs: z.number().min(0).describe('time between two start times (ms)'),
     rateRevision: z.int().describe('number of changes of the rate; a change makes earlier reservations void'),
     now: z.number().describe('time of the reservation (ms since 1970, database clock)'),

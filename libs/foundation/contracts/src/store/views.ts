@@ -10,6 +10,7 @@ import {
 } from '../job.js';
 import { nodeStatisticsSchema } from '../values/node-statistics.js';
 import { defineOperation } from '../operation.js';
+import { nameSchema } from '../values/quotas.js';
 import { repeatCauseSchema } from '../values/repeats.js';
 import { waitingSchema } from '../values/waiting.js';
 import { generation, phasesSchema } from './attempt.js';
@@ -35,6 +36,7 @@ export const listJobs = defineOperation(
     state: jobStateSchema.optional(),
     once: z.boolean().optional().describe('if true, only commands that run once; if false, only other jobs'),
     owner: z.string().max(64).optional().describe('only jobs of this user'),
+    tenant: nameSchema.optional().describe('only jobs of this tenant'),
     folder: z.string().max(4_096).optional().describe('only jobs that belong to this folder'),
     code: digestSchema.optional().describe('only jobs with this script or bundle'),
     sample: z.boolean().optional().describe('only samples, which other lists omit'),

@@ -91,6 +91,14 @@ export const limits = {
   retryDelayMsMax: 24 * 3600 * 1000,
   /** Longest pause before a retry that a script can request with `das.Retry` (ms). */
   retryAfterMsMax: 24 * 3600 * 1000,
+  /** An item fails after this many pauses, so that a server that always asks for one cannot hold a quota forever. */
+  pausesMax: 100,
+  /** Maximum time until the start of a job (ms). A time beyond ten years is probably a mistake, such as a time stamp for a duration. */
+  delayMsMax: 3_653 * 24 * 3600 * 1000,
+  /** The leader loads a delayed job this long before its start (ms). */
+  wakeAheadMs: 10_000,
+  /** Maximum number of quotas that a job names. The start of an item locks each of them. */
+  quotasMax: 8,
   messageChars: 4_000,
   /** Maximum length of the error that a part keeps from a remote failure. */
   suspicionChars: 1_000,

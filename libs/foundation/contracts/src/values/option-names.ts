@@ -30,7 +30,7 @@ export const optionsWith = {
     'surroundings',
     'objects',
   ],
-  needsLeader: ['placement'],
+  needsLeader: ['placement', 'delayMs', 'startAt'],
   ofPool: [
     'name',
     'network',
@@ -44,6 +44,8 @@ export const optionsWith = {
     'priority',
     'itemsPerSlot',
     'rate',
+    'quotas',
+    'perTenant',
     'limits',
   ],
   ofPoolJob: [
@@ -57,6 +59,11 @@ export const optionsWith = {
     'priority',
     'concurrency',
     'rate',
+    'quotas',
+    'tenant',
+    'perTenant',
+    'delayMs',
+    'startAt',
     'metadata',
   ],
 } as const;

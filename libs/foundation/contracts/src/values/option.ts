@@ -1,5 +1,6 @@
 import { z } from 'zod';
-import { type OptionField, type OptionMeta, type OptionUnit, optionUnits } from './option-text.js';
+import type { OptionField, OptionMeta } from './option-text.js';
+import { type OptionUnit, optionUnits } from './option-units.js';
 
 /** An {@link OptionField} in a reply. Units, groups and needs are any text, so that a client accepts the values of a newer cluster. */
 export const optionFieldSchema = z.object({

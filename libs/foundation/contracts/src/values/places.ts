@@ -3,6 +3,7 @@
  * in one worker, like the items of a large job (ADR 31).
  */
 import type { Needs } from './needs.js';
+import { hasSharedLimit } from './quotas.js';
 
 /** The kind of place that an attempt takes. */
 export interface Place {
@@ -22,10 +23,11 @@ interface PlacedJob {
     readonly command?: unknown;
     readonly functions: { readonly map: boolean; readonly reduce: boolean; readonly gather: boolean };
     readonly input: { readonly kind: string; readonly open?: unknown };
-    readonly options: Needs & {
-      readonly itemsPerSlot?: number | undefined;
-      readonly speculativeAttempts?: boolean | undefined;
-    } & Partial<Record<'hosts' | 'itemsPerPart' | 'concurrency' | 'rate', unknown>>;
+    readonly options: Needs &
+      Parameters<typeof hasSharedLimit>[0] & {
+        readonly itemsPerSlot?: number | undefined;
+        readonly speculativeAttempts?: boolean | undefined;
+      } & Partial<Record<'hosts' | 'itemsPerPart' | 'concurrency' | 'rate', unknown>>;
   };
 }
 
@@ -33,14 +35,16 @@ interface PlacedJob {
 export function findPlace({ spec, sealed, items }: PlacedJob): Place | undefined {
   const { workerKey: key, command, functions, input, options } = spec;
   const { itemsPerSlot: perWorker = 1, gpus = 0, concurrency, rate } = options;
-  if (key === undefined || perWorker === 1 || !sealed || items > Math.min(perWorker, placedItemsMax)) return undefined;
+  const isSmall = sealed && items <= Math.min(perWorker, placedItemsMax) && !input.open;
+  // The leader admits the items of a quota one by one, and each of them would otherwise hold a whole worker.
+  if (key === undefined || perWorker === 1 || !(isSmall || hasSharedLimit(options))) return undefined;
   // Each item of a command is a process of its own.
   if (command !== undefined) return undefined;
-  if (!functions.map || functions.reduce || functions.gather || input.kind === 'split' || input.open) return undefined;
+  if (!functions.map || functions.reduce || functions.gather || input.kind === 'split') return undefined;
   if (gpus > 0 || options.speculativeAttempts === true || (options.hosts ?? options.itemsPerPart) !== undefined)
     return undefined;
   // These options count the workers of a job, or space its items.
-  const isLimited = typeof concurrency === 'string' || (items > 1 && (concurrency ?? rate) !== undefined);
+  const isLimited = typeof concurrency === 'string' || ((items > 1 || !sealed) && (concurrency ?? rate) !== undefined);
   return isLimited ? undefined : { key, perWorker };
 }
 

@@ -1,15 +1,42 @@
 import { z } from 'zod';
 import { jobDefaults } from './job-defaults.js';
 import { limits } from './limits.js';
-import { defineOption } from './option.js';
-import { perNodePattern } from './option-text.js';
+import { defineField, defineOption } from './option.js';
+import { perNodePattern } from './option-units.js';
 import { placementSchema } from './placement.js';
+import { nameSchema, quotasSchema, runningItemsSchema } from './quotas.js';
 import { rateSchema } from './rate.js';
 
 /** A number of workers for each node: a fixed one, a share of its slots, a difference to them, or as many as a node permits. */
 export const perNodeSchema = z
   .string()
   .regex(perNodePattern, 'expected a number, or a text like "4/node", "50%", "+2", "-1" or "max"');
+
+const timeSchema = z.iso.datetime({
+  offset: true,
+  error: 'expected a time with seconds and an offset, like "2030-01-31T09:00:00+01:00" or "2030-01-31T08:00:00Z"',
+});
+
+const perTenantSchema = z
+  .strictObject({
+    concurrency: defineField(runningItemsSchema, {
+      flag: '--set tenant-concurrency',
+      unit: 'count',
+      group: 'scheduling',
+      help: 'number of items of the tenant that run at the same time; with 1, its jobs start in the order of their submission',
+      fallback: 'no limit',
+      needs: 'items',
+    }),
+    rate: defineField(rateSchema, {
+      flag: '--set tenant-rate',
+      unit: 'rate',
+      group: 'scheduling',
+      help: 'maximum number of items of the tenant that start',
+      fallback: 'no limit',
+      needs: 'items',
+    }),
+  })
+  .describe('the quota of the tenant, which its jobs share if they have the same first entry in `quotas`, or none');
 
 /** The options of a job that decide where and when its items run. They are a part of `jobOptionsSchema`. */
 export const schedulingOptions = {
@@ -71,6 +98,41 @@ export const schedulingOptions = {
     help: 'maximum number of items that start in the whole job, retries included, like 100/s, 20/m or 500/h',
     fallback: 'no limit',
     needs: 'items',
+  }),
+  quotas: defineOption(quotasSchema, {
+    traits: ['ofPool', 'ofPoolJob'],
+    flag: '--quota',
+    unit: 'quotas',
+    group: 'scheduling',
+    help: 'limits that all your jobs with the same key share, like stripe,rate=25/s,concurrency=5; the newest job sets the values',
+    fallback: 'none',
+    needs: 'items',
+  }),
+  tenant: defineOption(nameSchema, {
+    traits: ['ofPoolJob'],
+    flag: '--tenant',
+    unit: 'text',
+    placeholder: 'name',
+    group: 'scheduling',
+    help: 'customer for whom the job runs; all your jobs with the same tenant count as one when jobs share the slots',
+    fallback: 'none',
+  }),
+  perTenant: defineOption(perTenantSchema, { traits: ['ofPool', 'ofPoolJob'] }),
+  delayMs: defineOption(z.int().min(0).max(limits.delayMsMax), {
+    traits: ['needsLeader', 'ofPoolJob'],
+    flag: '--start-in',
+    unit: 'duration',
+    group: 'scheduling',
+    help: 'time until the job starts',
+    fallback: 'at once',
+  }),
+  startAt: defineOption(timeSchema, {
+    traits: ['needsLeader', 'ofPoolJob'],
+    flag: '--start-at',
+    unit: 'time',
+    group: 'scheduling',
+    help: 'time at which the job starts, with its offset from UTC, like 2030-01-31T09:00:00+01:00',
+    fallback: 'at once',
   }),
   speculativeAttempts: defineOption(z.boolean(), {
     traits: [],

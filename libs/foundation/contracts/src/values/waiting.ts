@@ -1,3 +1,4 @@
+import { toIsoString } from '@das/kernel';
 import { z } from 'zod';
 import { annotationsSchema } from './annotations.js';
 
@@ -7,6 +8,8 @@ const waitingCodes = [
   'placement',
   'concurrency',
   'rate',
+  'quota',
+  'delay',
   'paused',
   'drained',
   'retry',
@@ -37,6 +40,13 @@ export type Waiting = z.infer<typeof waitingSchema>;
 /** Returns whether a further node can end the wait. */
 export const lacksNodes = (waiting: Pick<Waiting, 'code'> | undefined): boolean =>
   waiting?.code === 'slots' || waiting?.code === 'placement' || waiting?.code === 'drained';
+
+/** Returns the reason of a job whose start time (ms since 1970) has not come. */
+export const explainDelay = (until: number): Waiting => ({
+  code: 'delay',
+  text: `It starts at ${toIsoString(until)}.`,
+  until,
+});
 
 /** Returns the reason of a paused job. */
 export const explainPause = (job: string, isOrphaned = false): Waiting => ({

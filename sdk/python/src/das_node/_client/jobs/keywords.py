@@ -56,6 +56,13 @@ class Options(TypedDict, total=False):
             `max_workers` times this many calls then run at once (1 to 200; default: 1).
         rate: Maximum rate at which calls start on all machines together, retries included, such as `100/s`, `20/m`
             or `500/h` (default: no limit).
+        quota: Limits that all your jobs with the same key share, like stripe,rate=25/s,concurrency=5; the newest
+            job sets the values (default: none).
+        tenant: Customer for whom the job runs; all your jobs with the same tenant count as one when jobs share the
+            slots (default: none).
+        tenant_concurrency: Number of calls of the tenant that run at the same time; with 1, its jobs start in the
+            order of their submission (1 to 100000; default: no limit).
+        tenant_rate: Maximum number of calls of the tenant that start (default: no limit).
         speculative_attempts: Start an unusually slow call a second time if a core is free; the first result counts
             (default: on for a sandbox job without `network`, writable folders, `gpus` and `rate`; otherwise off).
         items_per_part: Number of calls that the cluster gives to a worker as one batch (1 to 1000000; default:
@@ -100,6 +107,10 @@ class Options(TypedDict, total=False):
     priority: int | None
     items_per_slot: int | None
     rate: str | None
+    quota: Sequence[Mapping[str, str | int]] | None
+    tenant: str | None
+    tenant_concurrency: int | None
+    tenant_rate: str | None
     speculative_attempts: bool | None
     items_per_part: int | None
     memory: int | str | None
@@ -132,6 +143,10 @@ FIELDS = {
     'max_workers': ('concurrency', 'count'),
     'items_per_slot': ('itemsPerSlot', 'count'),
     'rate': ('rate', 'rate'),
+    'quota': ('quotas', 'quotas'),
+    'tenant': ('tenant', 'text'),
+    'tenant_concurrency': ('perTenant.concurrency', 'count'),
+    'tenant_rate': ('perTenant.rate', 'rate'),
     'speculative_attempts': ('speculativeAttempts', 'toggle'),
     'items_per_part': ('itemsPerPart', 'count'),
     'memory': ('limits.memoryBytes', 'size'),
