@@ -10,6 +10,7 @@ import { EventEntity } from './events/event.entity.js';
 import { BlockEntity } from './inputs/block.entity.js';
 import { IdempotencyKeyEntity } from './jobs/idempotency-key.entity.js';
 import { JobNodeEntity } from './jobs/job-node.entity.js';
+import { QuotaEntity } from './jobs/quota.entity.js';
 import { JobCountEntity } from './jobs/job-count.entity.js';
 import { JobEntity } from './jobs/job.entity.js';
 import { FenceFloorEntity, UserLockEntity } from './locks/lock.entity.js';
@@ -58,6 +59,7 @@ export const entities = [
   MetricTotalsEntity,
   ObjectEntity,
   GoneObjectEntity,
+  QuotaEntity,
   UserLockEntity,
   NodeEntity,
   FenceFloorEntity,

@@ -25,7 +25,7 @@ afterAll(async () => {
 
 /** Resets the database. Creating a new database would take ten times as long. */
 const empty = `truncate jobs, repeats, job_counts, deleted_jobs, blocks, open_parts, parts, outputs, staged_outputs, blobs, objects, gone_objects,
-  nodes, tokens, job_objects, job_nodes, events, user_locks, submission_keys, sessions;
+  nodes, tokens, job_objects, job_nodes, events, user_locks, submission_keys, sessions, quotas;
   update fence_floor set fence = 0;
   update leadership_term set term = 0, leader = null`;
 
@@ -37,6 +37,8 @@ resultStoreContract('postgres', async () => {
     pass: async (ms: number) => {
       await admin.query('update user_locks set until = until - $1', [ms]);
       await admin.query('update jobs set touched_at = touched_at - $1, added_at = added_at - $1', [ms]);
+      await admin.query('update jobs set start_at = start_at - $1', [ms]);
+      await admin.query('update jobs set created_at = created_at - $1 where line is not null', [ms]);
       await admin.query('update leadership_renewal set renewed_at = renewed_at - $1', [ms]);
     },
     forget: async () => {

@@ -15,6 +15,7 @@ import {
   decideAppend,
   decideSeal,
   mayStartBlock,
+  needsAdmission,
   sliceRows,
   startOnlyPart,
   toOpenPart,
@@ -24,6 +25,7 @@ import { compress } from '../database/compression.js';
 import { Database, type Query, type WriteAtCommit } from '../database/database.service.js';
 import { nowMs, sql } from '../database/sql.js';
 import { sealKey } from '../jobs/idempotency-keys.js';
+import { type QuotasRow, quotasColumn, toStoredQuota } from '../jobs/quota-rows.js';
 import {
   type FactsRow,
   type RecordRow,
@@ -134,7 +136,7 @@ function readHeads(query: Query, job: FactsRow, { generation, block }: RequestOf
   return query<BlockHead>(sql`(${blocks} and no = ${block.no}) union all (${blocks} order by no desc limit 1)`);
 }
 
-type StartRow = RecordRow & { readonly term: number; readonly hasOpenPart: boolean };
+type StartRow = RecordRow & QuotasRow & { readonly term: number; readonly hasOpenPart: boolean };
 
 /** Reads what {@link startBlock} needs, if the request names a node. */
 async function readStartRow(
@@ -143,9 +145,9 @@ async function readStartRow(
 ): Promise<StartRow | undefined> {
   if (startOn === undefined) return undefined;
   const [row] = await query<StartRow>(
-    sql`select ${recordColumns}, ${currentTermSql} as term,
-       exists (select from open_parts where job_no = jobs.no and generation = jobs.generation) as "hasOpenPart"
-     from jobs where id = ${job}`,
+    sql`select ${recordColumns}, ${currentTermSql} as term, ${quotasColumn},
+       exists (select from open_parts where job_no = j.no and generation = j.generation) as "hasOpenPart"
+     from jobs j where id = ${job}`,
   );
   return row;
 }
@@ -159,7 +161,8 @@ function startBlock(
 ): Pick<ReplyOf<typeof appendBlock>, 'job' | 'started'> {
   if (startOn === undefined || cut !== block.from) return {};
   const job = { ...requireReadable(toJobRecord(row)), items: block.to };
-  if (!mayStartBlock({ ...job, hasOpenPart: row.hasOpenPart }, block)) return {};
+  const isHeld = (row.quotas ?? []).some((quota) => needsAdmission(toStoredQuota(quota), row.now));
+  if (!mayStartBlock({ ...job, hasOpenPart: row.hasOpenPart, needsAdmission: isHeld }, block)) return {};
   const part = startOnlyPart('map', startOn, row.term, row.now, block.from);
   writeAtCommit(sql`with made as (${createOpenInsert([toOpenPartJson({ no, generation }, part)])})
     update jobs set cut = ${block.to} where no = ${no}`);

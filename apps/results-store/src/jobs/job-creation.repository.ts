@@ -5,6 +5,7 @@ import {
   checkDigest,
   checkSpec,
   createBundleNotFoundFault,
+  describeTimes,
   findOnlyPart,
   getFirstState,
   startOnlyPart,
@@ -18,6 +19,7 @@ import { nowMs, sql } from '../database/sql.js';
 import { type IdempotencyKeyRow, compareStoredKey, lockKey } from './idempotency-keys.js';
 import { type InsertedJob, type InsertionRow, type NewJob, createJobsInsert } from './job-insert.js';
 import { findRecord } from './job-rows.js';
+import { toLeaderFields } from './quota-rows.js';
 import { insertResubmission } from './resubmissions.js';
 
 type Reply = ReplyOf<typeof createJob>;
@@ -108,11 +110,21 @@ async function insertAlone(query: Query, job: NewJob): Promise<Insertion> {
   return insertion;
 }
 
-function toCreatedReply({ request, first }: NewJob, { created_at, term }: InsertedJob): Reply {
+function toCreatedReply({ request, first }: NewJob, inserted: InsertedJob): Reply {
+  const { created_at, start_at, term } = inserted;
   const { spec, startOn } = request;
-  const job = { spec, ...first, generation: 1, cut: 0, createdAt: created_at };
+  const times = describeTimes(spec, { createdAt: created_at, startAt: start_at ?? undefined }, created_at);
+  const job = {
+    spec,
+    ...first,
+    generation: 1,
+    cut: 0,
+    createdAt: created_at,
+    ...times,
+    ...toLeaderFields(inserted, created_at),
+  };
   const only = findOnlyPart(request, first);
-  if (only === undefined || startOn === undefined) return { job, existed: false };
+  if (only === undefined || startOn === undefined || inserted.is_held) return { job, existed: false };
   const part = toOpenPart(startOnlyPart(only, startOn, term, created_at));
   return { job: { ...job, cut: first.items }, existed: false, started: { term, part } };
 }

@@ -1,11 +1,12 @@
-import { type RequestOf, type createJob, getOwner, limits } from '@das/contracts';
-import type { JobId } from '@das/kernel';
-import { findOnlyPart, type getFirstState, getOpenFacts } from '@das/store-core';
+import { type JobSpec, type RequestOf, type createJob, findLine, getOwner, limits, listQuotas } from '@das/contracts';
+import { type JobId, parseTime } from '@das/kernel';
+import { findOnlyPart, type getFirstState, getGapMs, getOpenFacts } from '@das/store-core';
 import { encodePartKind } from '../database/codes.js';
 import type { StoredBytes } from '../database/compression.js';
-import { type Sql, empty, inline, sql, toTable } from '../database/sql.js';
+import { type Sql, empty, inline, nowMs, sql, toTable } from '../database/sql.js';
 import { currentTermSql } from '../terms/term-rows.js';
 import { toColumnText, toFolderDigest } from './job-rows.js';
+import { type QuotasRow, followsColumn, isPaused, quotasColumn, upsertQuotas } from './quota-rows.js';
 
 /** A checked request. `block` has the items, if the request contains them. */
 export interface NewJob {
@@ -14,8 +15,11 @@ export interface NewJob {
   readonly block: (StoredBytes & { readonly bytes: number }) | undefined;
 }
 
-export interface InsertedJob {
+export interface InsertedJob extends QuotasRow {
   readonly no: number;
+  readonly start_at: number | null;
+  /** A quota of the job is paused, so the job has no part yet. */
+  readonly is_held: boolean;
   readonly created_at: number;
   readonly term: number;
 }
@@ -31,11 +35,12 @@ const firstItem = inline(0);
 /** The column `command` of a command that runs once, until it has started. */
 const commandNotStarted = {};
 
-const jobColumns = sql`id, name, code, spec, state, sealed, items, cut,
+const jobColumns = sql`id, name, code, spec, state, sealed, items, tenant, quota_keys, line,
   retries, retry_delay_ms, reduces, gathers, command, is_sample, open_input, is_kept, owner, folder_digest`;
 const givenRecord = `id text, name text, code text, spec text, state text, sealed boolean, items bigint, cut bigint,
   retries int, retry_delay_ms int, reduces boolean, gathers boolean, command json, is_sample boolean, open_input json, is_kept boolean,
   owner text, folder_digest text, has_bundle boolean, key_owner text, key text, key_digest text, objects text[], part_kind smallint, part_node text,
+  tenant text, quota_keys text[], named json, line text, delay_ms bigint, asked_start bigint,
   block_bytes int, block_digest text, compressed boolean, data_offset int, data_length int`;
 
 /**
@@ -52,15 +57,19 @@ export function createJobsInsert(jobs: readonly NewJob[]): Sql {
   });
   const allData = Buffer.concat(jobs.flatMap(({ block }) => block?.data ?? []));
   return sql`with asked as (
-      select *, not has_bundle or exists (select from objects where sha256 = code and sealed) as has_code
-      from ${toTable(rows, givenRecord)}),
+      select *, not has_bundle or exists (select from objects where sha256 = code and sealed) as has_code,
+        part_kind is not null and ${isPaused} as is_held, now + greatest(delay_ms, asked_start - now) as start_at
+      from (select *, ${nowMs} as now from ${toTable(rows, givenRecord)} offset 0) j),
     given as (select * from asked where has_code),
     key as (
       insert into submission_keys (owner, key, job, digest)
       select key_owner, key, id, key_digest from given where key is not null order by key_owner, key
       on conflict do nothing returning job),
     inserted as (
-      insert into jobs (${jobColumns}) select ${jobColumns} from given where key is null or id in (select job from key)
+      insert into jobs (${jobColumns}, cut, created_at, start_at, is_asleep)
+      select ${jobColumns}, case when is_held then 0 else cut end, now, start_at,
+        coalesce(start_at > now + ${inline(limits.wakeAheadMs)}, false)
+      from given where key is null or id in (select job from key)
       on conflict (id) do nothing returning no, id, created_at),
     job as (select no, created_at, given.* from inserted join given using (id)),
     ${insertCode(jobs)}
@@ -70,11 +79,13 @@ export function createJobsInsert(jobs: readonly NewJob[]): Sql {
         substring(${allData}::bytea from data_offset + 1 for data_length)
       from job where block_digest is not null),
     part as (${insertOnlyParts}),
+    quota as (${upsertQuotas}),
     referred as (insert into job_objects (job_no, sha256) select distinct no, unnest(objects) from job),
     event as (insert into events (job, kind, event)
       select id, 'state', json_build_object('event', 'state', 'job', id, 'at', created_at, 'state', state, 'generation', ${firstGeneration})
       from job)
-    select id, has_code, no, created_at, ${currentTermSql} as term from asked left join inserted using (id)`;
+    select id, has_code, no, created_at, start_at, is_held, ${currentTermSql} as term, ${quotasColumn}, ${followsColumn}
+    from (asked left join inserted using (id)) j`;
 }
 
 function toGivenJson({ request, first, block }: NewJob, offset: number) {
@@ -101,6 +112,7 @@ function toGivenJson({ request, first, block }: NewJob, offset: number) {
     is_kept: options.keep !== false,
     owner: getOwner(spec),
     folder_digest: toFolderDigest(options.origin?.folder),
+    ...toSchedulingJson(spec),
     has_bundle: spec.bundle !== undefined,
     key_owner: key?.owner,
     key: key?.key,
@@ -116,12 +128,28 @@ function toGivenJson({ request, first, block }: NewJob, offset: number) {
   };
 }
 
+/** `delay_ms` is at least 0 if the job has any start time, so that a time in the past means now. */
+function toSchedulingJson(spec: JobSpec) {
+  const { tenant, delayMs, startAt } = spec.options;
+  const quotas = listQuotas(spec.options);
+  return {
+    tenant,
+    line: findLine(spec),
+    delay_ms: startAt === undefined ? delayMs : 0,
+    asked_start: startAt === undefined ? undefined : parseTime(startAt),
+    ...(quotas.length > 0 && {
+      quota_keys: quotas.map(({ key }) => key),
+      named: quotas.map((quota) => ({ ...quota, gap_ms: getGapMs(quota) })),
+    }),
+  };
+}
+
 /** Stores the only part of a job, with a live attempt. The attempt has the form that `formatAttempts` writes. */
 const insertOnlyParts = sql`
   insert into open_parts (job_no, generation, kind, from_item, to_item, tries, attempts, avoid)
   select no, ${firstGeneration}, part_kind, ${firstItem}, ${firstItem} + 1, 0,
     json_build_array(json_build_array(${firstAttempt}, part_node, ${currentTermSql}, created_at))::text, ''
-  from job where part_kind is not null`;
+  from job where part_kind is not null and not is_held`;
 
 /** Sends each script once, and writes the scripts in a fixed order. */
 function insertCode(jobs: readonly NewJob[]): Sql {

@@ -14,7 +14,7 @@ import {
 } from '@das/contracts';
 import { type JobId, getErrorMessage } from '@das/kernel';
 import { compileIfHot } from '@das/messaging';
-import { type JobFacts, getAge, getOverdue } from '@das/store-core';
+import { type JobFacts, describeTimes, getOverdue } from '@das/store-core';
 import { encodeEndedState, encodePartKind } from '../database/codes.js';
 import type { Query, WriteAtCommit } from '../database/database.service.js';
 import { type Sql, inline, nowMs, raw, sql } from '../database/sql.js';
@@ -43,7 +43,8 @@ export interface FactsRow
 }
 const factColumns = sql`no, id, state, generation, sealed, items, cut, retries, reduces, gathers,
   finished_at, ran_landlock, ran_none, input_of, kept, has_only_log, ${nowMs} as now,
-  open_input as "openInput", touched_at as "touchedAt", added_at as "addedAt", retry_delay_ms as "retryDelayMs"`;
+  open_input as "openInput", touched_at as "touchedAt", added_at as "addedAt", retry_delay_ms as "retryDelayMs",
+  start_at as "startAt"`;
 
 export type RecordRow = FactsRow &
   Pick<JobEntity, 'spec' | 'failure' | 'command' | 'created_at' | 'name' | 'owner' | 'code' | 'rejected' | 'repeated'>;
@@ -134,7 +135,7 @@ function decodeJob(row: RecordRow): JobRecord {
     items,
     cut,
     createdAt,
-    ...getAge(spec, createdAt, row.now),
+    ...describeTimes(spec, { createdAt, startAt: row.startAt ?? undefined }, row.now),
     ...getOverdue(row, row.now),
     ...(row.kept > 0 && { kept: row.kept }),
     ...(row.rejected > 0 && { rejected: row.rejected }),

@@ -38,6 +38,13 @@ export class JobEntity {
   @Column('double precision') next_start_at!: number;
   /** Number of changes of the rate. */
   @Column('int') rate_revision!: number;
+  /** The start time of a delayed job, and whether it is so far away that the leader does not load the job. */
+  @Column('bigint', { nullable: true }) start_at!: number | null;
+  @Column('boolean') is_asleep!: boolean;
+  @Column('text', { nullable: true }) tenant!: string | null;
+  @Column('text', { array: true, nullable: true }) quota_keys!: string[] | null;
+  /** The key of the quota of its tenant, if the jobs of that tenant start in order. */
+  @Column('text', { nullable: true }) line!: string | null;
   /** True for a sample, which runs only the first items of its input. */
   @Column('boolean') is_sample!: boolean;
   @Column('boolean') is_paused!: boolean;

@@ -12,12 +12,15 @@ import {
   renewJob,
   reserveStarts,
   summarizeJobs,
+  wakeJobs,
 } from '@das/contracts';
 import { type CallContext, HandlesRequest } from '@das/messaging';
 import { Controller } from '@nestjs/common';
 import { JobCreationRepository } from './job-creation.repository.js';
 import { JobSearchRepository } from './job-search.repository.js';
 import { JobsRepository } from './jobs.repository.js';
+import { LeaderJobsRepository } from './leader-jobs.repository.js';
+import { StartsRepository } from './starts.repository.js';
 
 /** Handles the requests that create, read and change jobs. */
 @Controller()
@@ -26,6 +29,8 @@ export class JobsController {
     private readonly jobs: JobsRepository,
     private readonly jobCreation: JobCreationRepository,
     private readonly jobSearch: JobSearchRepository,
+    private readonly leaderJobs: LeaderJobsRepository,
+    private readonly starts: StartsRepository,
   ) {}
 
   @HandlesRequest(getJob)
@@ -40,7 +45,12 @@ export class JobsController {
 
   @HandlesRequest(loadJobs)
   loadJobs(request: RequestOf<typeof loadJobs>): Promise<ReplyOf<typeof loadJobs>> {
-    return this.jobs.loadJobs(request);
+    return this.leaderJobs.loadJobs(request);
+  }
+
+  @HandlesRequest(wakeJobs)
+  wakeJobs(request: RequestOf<typeof wakeJobs>): Promise<ReplyOf<typeof wakeJobs>> {
+    return this.leaderJobs.wakeJobs(request);
   }
 
   @HandlesRequest(cancelJob)
@@ -65,7 +75,7 @@ export class JobsController {
 
   @HandlesRequest(reserveStarts)
   reserveStarts(request: RequestOf<typeof reserveStarts>): Promise<ReplyOf<typeof reserveStarts>> {
-    return this.jobs.reserveStarts(request);
+    return this.starts.reserveStarts(request);
   }
 
   @HandlesRequest(createJob)

@@ -1,8 +1,6 @@
 import {
-  type JobSpec,
   type ReplyOf,
   type RequestOf,
-  calculateStartGapMs,
   type cancelJob,
   type changeJob,
   createCancelFailure,
@@ -12,11 +10,9 @@ import {
   hasNodeStatistics,
   limits,
   type listJobs,
-  type loadJobs,
   parseJobCursor,
   type renewJob,
   requireReadable,
-  type reserveStarts,
 } from '@das/contracts';
 import {
   createLeaseFailure,
@@ -24,12 +20,11 @@ import {
   decideCancel,
   decideChange,
   decideExpiry,
-  pages,
   takeFittingJson,
 } from '@das/store-core';
 import { Injectable } from '@nestjs/common';
 import { Database } from '../database/database.service.js';
-import { empty, nowMs, sql, toSubquery } from '../database/sql.js';
+import { nowMs, sql, toSubquery } from '../database/sql.js';
 import { createEventInsert } from '../events/event-rows.js';
 import { countRejected } from '../metrics/increment-rows.js';
 import { readJobNodes } from './job-node-rows.js';
@@ -55,10 +50,8 @@ import {
 import { JobEntity } from './job.entity.js';
 import { countParts, moveJobs, seal } from './move-job.js';
 import { newestPosition, whereOlder, whereState } from './newest-jobs.js';
-import { hideIfTooNew } from './unreadable-job.js';
 
 const withCounts = sql`select ${recordColumns}, ${countsColumns} from jobs j ${countsJoin}`;
-const toView = (row: RecordRow & CountsRow) => ({ record: toJobRecord(row), counts: toJobCounts(row) });
 
 /** Reads jobs, and changes their state and their options. */
 @Injectable()
@@ -88,30 +81,14 @@ export class JobsRepository {
     };
   }
 
-  async loadJobs({ after, job, newOptions }: RequestOf<typeof loadJobs>): Promise<ReplyOf<typeof loadJobs>> {
-    const toLeaderView = (row: RecordRow & CountsRow) => {
-      const { record, counts } = toView(row);
-      return { record: hideIfTooNew(record, row, newOptions), counts };
-    };
-    if (job !== undefined) {
-      const only = await this.db.query<RecordRow & CountsRow>(sql`${withCounts} where id = ${job}`);
-      return { jobs: only.map(toLeaderView), more: false };
-    }
-    const isLater = after ? sql`and (created_at, id) > (select created_at, id from jobs where id = ${after})` : empty;
-    const rows = await this.db.query<RecordRow & CountsRow>(
-      sql`${withCounts} where finished_at is null and state <> 'submitted' ${isLater} order by created_at, id limit ${pages.jobsMax + 1}`,
-    );
-    const jobs = takeFittingJson(rows.slice(0, pages.jobsMax).map(toLeaderView), limits.pageBytesMax);
-    return { jobs, more: jobs.length < rows.length };
-  }
-
   cancelJob({ job: id, ...request }: RequestOf<typeof cancelJob>): Promise<ReplyOf<typeof cancelJob>> {
     return this.db.runTransaction(async (query, writeAtCommit) => {
       const job = (await lockJobs(query, [id], 'update')).get(id);
       if (job === undefined) return { outcome: 'unknown' };
       const [before, { open }] = await Promise.all([findRecord(query, id), countParts(query, job)]);
       const { outcome, spec } = decideCancel(before, open > 0, request);
-      if (spec !== undefined) writeAtCommit(sql`update jobs set spec = ${JSON.stringify(spec)} where no = ${job.no}`);
+      if (spec !== undefined)
+        writeAtCommit(sql`update jobs set spec = ${JSON.stringify(spec)}, is_asleep = false where no = ${job.no}`);
       if (outcome === 'cancelled') moveJobs(writeAtCommit, [job], 'cancelled', createCancelFailure(request.reason));
       const record = await findRecord(query, id);
       return { outcome, ...(record && { job: record }) };
@@ -123,14 +100,18 @@ export class JobsRepository {
     return this.db.runTransaction(async (query, writeAtCommit) => {
       const { no, now } = await lockJob(query, id, 'no key update');
       const job = requireReadable(requireRow(id, await findRecord(query, id)));
-      const decided = decideChange(job, changes);
+      const decided = decideChange(job, changes, now);
       if (decided.outcome !== 'changed') return { outcome: decided.outcome, job };
-      const { spec, note, nextStartInMs } = decided;
+      const { spec, note, nextStartInMs, startAt } = decided;
       // The metrics measure the wait of a job from `touched_at`, and a pause is no wait.
       writeAtCommit(
         sql`update jobs set spec = ${JSON.stringify(spec)}, is_paused = ${spec.paused === true},
           touched_at = case when is_paused then ${nowMs} else touched_at end where no = ${no}`,
       );
+      if (startAt !== undefined)
+        writeAtCommit(
+          sql`update jobs set start_at = ${startAt}, is_asleep = ${startAt > now + limits.wakeAheadMs} where no = ${no}`,
+        );
       if (nextStartInMs !== undefined)
         writeAtCommit(
           sql`update jobs set next_start_at = least(next_start_at, ${now + nextStartInMs}::double precision),
@@ -163,29 +144,10 @@ export class JobsRepository {
       return { outcome };
     });
   }
-
-  /** One statement moves the next start time of the job, so the lock on its row is short. This lock does not block commits. */
-  async reserveStarts(request: RequestOf<typeof reserveStarts>): Promise<ReplyOf<typeof reserveStarts>> {
-    const { job, count, leadMs } = request;
-    const [found] = await this.db.query<{ spec: string; rateRevision: number }>(
-      sql`select spec, rate_revision as "rateRevision" from jobs where id = ${job}`,
-    );
-    const { spec, rateRevision } = requireRow(job, found);
-    const { rate } = (JSON.parse(spec) as JobSpec).options;
-    const gapMs = rate === undefined ? 0 : calculateStartGapMs(rate);
-    const spanMs = sql`${count * gapMs}::double precision`;
-    const [row] = await this.db.query<{ firstAt: number; now: number }>(
-      sql`update jobs set next_start_at = greatest(next_start_at, ${nowMs} + ${leadMs}) + ${spanMs}
-      where id = ${job} and rate_revision = ${rateRevision}
-      returning next_start_at - ${spanMs} as "firstAt", ${nowMs} as now`,
-    );
-    // No row matches if the rate has changed between the two statements.
-    return row === undefined ? this.reserveStarts(request) : { ...row, gapMs, rateRevision };
-  }
 }
 
 function selectNewest(db: Database, request: RequestOf<typeof listJobs>) {
-  const { state, code, once, owner, folder, sample = false, cursor } = request;
+  const { state, code, once, owner, tenant, folder, sample = false, cursor } = request;
   const jobs = db
     .createQueryBuilder()
     .select('*')
@@ -193,10 +155,12 @@ function selectNewest(db: Database, request: RequestOf<typeof listJobs>) {
     .where(sample ? 'is_sample' : 'not is_sample');
   if (state !== undefined) whereState(jobs, state);
   if (code !== undefined) jobs.andWhere({ code });
+  if (tenant !== undefined) jobs.andWhere({ tenant });
   if (once !== undefined) jobs.andWhere(once ? 'job.command is not null' : 'job.command is null');
   const position = (cursor === undefined ? undefined : parseJobCursor(cursor)) ?? newestPosition;
-  if (folder === undefined) return whereOlder(jobs, position, owner);
-  // The jobs of a folder have an index of their own.
-  jobs.andWhere({ folder_digest: toFolderDigest(folder), ...(owner !== undefined && { owner }) });
+  if (folder === undefined && tenant === undefined) return whereOlder(jobs, position, owner);
+  // The jobs of a folder and those of a tenant have indexes of their own.
+  if (folder !== undefined) jobs.andWhere({ folder_digest: toFolderDigest(folder) });
+  if (owner !== undefined) jobs.andWhere({ owner });
   return whereOlder(jobs, position, undefined);
 }

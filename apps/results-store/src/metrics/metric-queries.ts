@@ -14,17 +14,19 @@ const ofJob = sql`job_no = j.no and generation = j.generation`;
 const isRunning = sql`exists (select from open_parts where ${ofJob} and attempts ~ ${liveAttempt})`;
 /** An upload, and an open job whose items are all done, wait for their client and not for the cluster. */
 const hasWork = sql`state <> 'submitted' and (sealed or cut < items or exists (select from open_parts where ${ofJob}))`;
+const isDue = sql`coalesce(start_at <= ${nowMs}, true)`;
 /** Parts start in the order of their items, so the latest results are among the last parts. */
 const lastResultAt = sql`(select max(assigned_at + ran_ms) from (select assigned_at, ran_ms from parts
   where ${ofJob} and kind = ${inline(encodePartKind('map'))} order by from_item desc limit 32) last)`;
 /** For an open job, `touched_at` is the renewal of its lease. */
-const waitsSince = sql`greatest(case when open_input is null then touched_at else added_at end, ${lastResultAt})`;
+const waitsSince = sql`greatest(case when open_input is null then touched_at else added_at end, start_at, ${lastResultAt})`;
 
 /** Reads only the unfinished jobs, which have their own index. */
 export const selectUnfinished = sql`with unfinished as materialized (
     select owner, name, running.is_true as is_running,
-      case when not running.is_true and not is_paused and ${hasWork} then ${waitsSince} end as waits_since
-    from jobs j, lateral (select ${isRunning} as is_true offset 0) running where finished_at is null and not is_sample)
+      case when not running.is_true and not is_paused and ${isDue} and ${hasWork} then ${waitsSince} end as waits_since
+    from jobs j, lateral (select ${isRunning} as is_true offset 0) running 
+    where finished_at is null and not is_asleep and not is_sample)
   select owner, name, count(*) filter (where is_running)::int as running, count(waits_since)::int as waiting,
     greatest(${nowMs} - min(waits_since), 0) as "longestWaitMs"
   from unfinished group by owner, name order by min(waits_since)`;

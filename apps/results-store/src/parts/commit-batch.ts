@@ -6,6 +6,7 @@ import type { Database, Query, WriteAtCommit } from '../database/database.servic
 import { empty, sql } from '../database/sql.js';
 import { type FactsRow, lockJobs } from '../jobs/job-rows.js';
 import { seal } from '../jobs/move-job.js';
+import { createQuotaPause } from '../jobs/quota-rows.js';
 import { countEndedParts } from '../metrics/increment-rows.js';
 import { type NewOutput, createOutputInsert } from '../outputs/output-rows.js';
 import { CommitNumbers, endJobs, recordNodeWork, recordSandboxes } from './commit-jobs.js';
@@ -155,6 +156,8 @@ async function writeCommits(
   const settled = collectRows(({ job, decision }) => decision.settled.map((part) => toEndedPartJson(job, part)));
   recordSandboxes(writeAtCommit, accepted);
   recordNodeWork(writeAtCommit, accepted);
+  const pauses = collectRows(({ job, decision: { pausedUntil: until } }) => (until ? [{ no: job.no, until }] : []));
+  if (pauses.length > 0) writeAtCommit(createQuotaPause(pauses));
   // The counters are the last rows that the transaction may have to wait for, which prevents deadlocks.
   numbers.take(query);
   const outputs = createOutputInsert(collectRows((one) => collectOutputs(one, numbers.countLater(one))));

@@ -33,7 +33,7 @@ const keyMatch = sql`p.job_no = x.job_no and ${nameMatch}`;
 const keyColumns = sql`p.job_no, p.generation, p.kind, p.from_item, p.to_item, p.tries`;
 
 /** The columns of {@link OpenPartEntity}, for a statement that calls the table `p`. */
-export const openPartColumns = sql`${keyColumns}, p.attempts, p.staged, p.avoid, p.not_before, p.returns, p.needs_memory,
+export const openPartColumns = sql`${keyColumns}, p.attempts, p.staged, p.avoid, p.not_before, p.pauses, p.returns, p.needs_memory,
   p.runs_alone, p.had_speculative_attempt, p.repeat, p.pin, p.last_remote_use`;
 /** The columns of {@link PartEntity}, for a statement that calls the table `p`. */
 export const endedPartColumns = sql`${keyColumns}, p.attempts, p.state, p.busy_ms, p.fatal, p.failure,
@@ -73,6 +73,7 @@ export function fromOpenPartRow(row: OpenPartEntity): StoredPart {
     state,
     attempts,
     notBefore: row.not_before,
+    pauses: row.pauses,
     returns: row.returns,
     needsMemory: row.needs_memory,
     runsAlone: row.runs_alone,
@@ -168,6 +169,7 @@ export const toOpenPartJson = (job: JobKey, part: StoredPart) => ({
   attempts: formatAttempts(part.attempts),
   avoid: part.avoid ?? '',
   not_before: part.notBefore ?? 0,
+  pauses: part.pauses ?? 0,
   returns: part.returns ?? 0,
   needs_memory: part.needsMemory ?? false,
   runs_alone: part.runsAlone ?? false,
@@ -210,11 +212,11 @@ function toAttemptsJson(attempts: readonly StoredAttempt[]) {
 }
 
 type OpenRows = readonly ReturnType<typeof toOpenPartJson>[];
-const openRecord = `${keyRecord}, attempts text, avoid text, not_before bigint, returns int, needs_memory boolean,
+const openRecord = `${keyRecord}, attempts text, avoid text, not_before bigint, pauses smallint, returns int, needs_memory boolean,
   runs_alone boolean, had_speculative_attempt boolean, repeat text, pin text, last_remote_use text`;
 const endedRecord = `${keyRecord}, attempts text, state smallint, busy_ms real, fatal boolean, failure text,
   slot smallint, queued_ms smallint, start_ms smallint, fetch_ms smallint, assigned_at bigint, ran_ms int`;
-const openInsertColumns = sql`job_no, generation, kind, from_item, to_item, tries, attempts, avoid, not_before, returns, needs_memory,
+const openInsertColumns = sql`job_no, generation, kind, from_item, to_item, tries, attempts, avoid, not_before, pauses, returns, needs_memory,
   runs_alone, had_speculative_attempt, repeat, pin, last_remote_use`;
 const endedInsertColumns = sql`job_no, generation, kind, from_item, to_item, tries, attempts, state, busy_ms, fatal, failure,
   slot, queued_ms, start_ms, fetch_ms, assigned_at, ran_ms`;

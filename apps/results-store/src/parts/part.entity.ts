@@ -19,6 +19,7 @@ export class OpenPartEntity extends PartKeyEntity {
   @Column('text') avoid!: string;
   /** End of the pause before a retry (ms since 1970); 0 without a pause. */
   @Column('bigint') not_before!: number;
+  @Column('smallint') pauses!: number;
   @Column('int') returns!: number;
   @Column('boolean') needs_memory!: boolean;
   @Column('boolean') runs_alone!: boolean;

@@ -31,7 +31,6 @@ export {
   findOnlyPart,
   startOnlyPart,
   getFirstState,
-  getAge,
 } from './core/input.js';
 export {
   type LockDecision,
@@ -46,6 +45,8 @@ export { takeItemsPage, takeOutputPage, type ItemBlock, type StoredOutputRow } f
 export { toCommandRun } from './core/command-run.js';
 export { compareKey, type KeyQuery } from './core/idempotency-key.js';
 export { toJobGroup } from './core/job-groups.js';
+export * from './core/quotas.js';
+export * from './rules/job-times.js';
 export { addRepeats } from './core/repeats.js';
 export { decideSave, listOmitted, type SaveDecision } from './core/save-plan.js';
 export {

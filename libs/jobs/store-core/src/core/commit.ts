@@ -3,8 +3,6 @@ import {
   type Failure,
   type ItemFailure,
   type Range,
-  type UnfinishedRange,
-  mayRunAgain,
   formatPartId,
   isJobEnded,
   phaseIndex,
@@ -21,8 +19,7 @@ import {
   outrunReason,
   withAttempts,
 } from './parts.js';
-import { getRetryDelayMs } from './retry-delay.js';
-import { inheritPin } from './pins.js';
+import { createChildren, createRest, findPauseEnd, isRetried } from './children.js';
 
 /**
  * The data on which {@link decideCommit} bases its decision. `part` is undefined if the part does not exist. `now` is the time of the
@@ -57,6 +54,8 @@ export interface Committed {
   readonly sealed: number | undefined;
   /** True if the commit stores results or errors of single items. Such commits are numbered in the order in which they become visible. */
   readonly hasResults: boolean;
+  /** Set if an item has paused the first quota of the job. */
+  readonly pausedUntil?: number | undefined;
 }
 
 export interface RepeatedCommit {
@@ -198,10 +197,12 @@ function settle(
     ? [{ ...only, attempts, busyMs, timing: request.timing }]
     : [replace(ended, pieces, failed.length, request), ...spread(pieces, busyMs)];
   const hasResults = part.kind === 'map' && !job.reduces && pieces.length > 0;
+  const children = createChildren(job, part, request, now);
   return {
     outcome: 'committed',
     settled,
-    children: createChildren(job, part, request, now),
+    children,
+    pausedUntil: findPauseEnd(part, children),
     failed,
     errorLines: hasResults
       ? request.failures.filter((one) => !isRetried(job, part, one)).map((one) => toErrorLine(job, one))
@@ -266,15 +267,6 @@ function spread(pieces: readonly StoredPart[], busyMs: number): StoredPart[] {
 
 type FinalFailure = Failure & { readonly item: number };
 
-/**
- * Returns whether a failed item is tried again. A script can prevent the retry with `das.Fail`. A shared worker can cause one further try,
- * and no more (ADR 7).
- */
-function isRetried({ retries }: JobFacts, { tries }: StoredPart, { retry }: ItemFailure): boolean {
-  const isHarmless = retry === 'newWorker' && tries === retries;
-  return retry !== false && mayRunAgain({ mayHaveEffects: !isHarmless, isRequested: tries < retries });
-}
-
 function listFinalFailures(job: JobFacts, part: StoredPart, request: CommitRequest): FinalFailure[] {
   const final = request.failures.filter((failure) => !isRetried(job, part, failure));
   return final.map((failure) => ({ ...toFailure(failure), part: part.part, node: request.node }));
@@ -282,46 +274,6 @@ function listFinalFailures(job: JobFacts, part: StoredPart, request: CommitReque
 
 /** The output of an item belongs only in its error line. Parts and messages to the leader must stay small. */
 const toFailure = ({ retry: _, output: __, pieces: ___, ...failure }: ItemFailure): FinalFailure => failure;
-
-function createChildren(job: JobFacts, part: StoredPart, request: CommitRequest, now: number): StoredPart[] {
-  const again = request.failures.filter((failure) => isRetried(job, part, failure));
-  return [
-    ...again.map(({ item, retry }) => {
-      const child = createPart(part.kind, item, item + 1, part.tries + 1, request.node);
-      const seed = `${request.attempt.job} ${child.part}`;
-      const pauseMs =
-        typeof retry === 'number' ? retry : getRetryDelayMs(job.retryDelayMs ?? undefined, child.tries, seed);
-      return {
-        ...child,
-        ...(pauseMs > 0 && { notBefore: now + pauseMs }),
-        ...(retry === 'memory' && { needsMemory: true }),
-        ...((retry === 'alone' || part.runsAlone === true) && { runsAlone: true }),
-        ...inheritRepeat(part, request.mayHaveEffects === true ? 'retry' : undefined),
-      };
-    }),
-    ...request.unfinished.map((range) =>
-      range.begun === 'failed' ? createFailedRest(job, part, request, range) : createRest(part, request, range),
-    ),
-  ];
-}
-
-/** Creates a part for items that the attempt has not finished. */
-const createRest = (part: StoredPart, request: CommitRequest, range: UnfinishedRange): StoredPart => ({
-  ...createPart(part.kind, range.from, range.to, part.tries),
-  ...inheritPin(part, request, range),
-  ...(part.runsAlone === true && { runsAlone: true }),
-  ...inheritRepeat(part, range.begun === 'lost' ? 'lost' : undefined),
-});
-
-/** Creates a part for failed items that did not fit into the commit. Without a retry left, an executor fails them without a run. */
-const createFailedRest = (job: JobFacts, part: StoredPart, request: CommitRequest, range: Range): StoredPart => ({
-  ...createPart(part.kind, range.from, range.to, part.tries + 1),
-  ...inheritPin(part, request, range),
-  ...(part.tries < job.retries && { repeat: 'retry' }),
-});
-
-const inheritRepeat = (part: StoredPart, own: StoredPart['repeat'], repeat = own ?? part.repeat) =>
-  repeat && { repeat };
 
 /**
  * A program that reads the line throws the error again, so an exception keeps its stack and its causes. The client of an open job gets all

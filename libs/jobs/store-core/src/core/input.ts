@@ -2,8 +2,6 @@ import {
   type AttemptRef,
   type BlockHead,
   type InputKind,
-  type JobRecord,
-  type JobSpec,
   type JobState,
   type PartKind,
   type ReplyOf,
@@ -11,6 +9,7 @@ import {
   type appendBlock,
   type createJob,
   type sealJob,
+  hasSharedLimit,
   isJobEnded,
 } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
@@ -35,13 +34,6 @@ export interface FirstState {
   readonly sealed: boolean;
   readonly items: number;
 }
-
-/**
- * Returns the age of a job if it has a deadline, so that the leader knows the time that is left. Both times come from the clock of the
- * store.
- */
-export const getAge = ({ options }: JobSpec, createdAt: number, now: number): Pick<JobRecord, 'ageMs'> =>
-  options.deadlineMs === undefined ? {} : { ageMs: Math.max(0, now - createdAt) };
 
 /**
  * Returns the initial state of a job: `running` if its items are known or it is open, `splitting` if `split` returns them, otherwise `submitted` until
@@ -204,6 +196,7 @@ export function findOnlyPart(
   { state, items }: FirstState,
 ): Extract<PartKind, 'map' | 'main'> | undefined {
   if (startOn === undefined || state !== 'running' || spec.retry !== undefined) return undefined;
+  if (hasSharedLimit(spec.options) || (spec.options.delayMs ?? spec.options.startAt) !== undefined) return undefined;
   if (spec.input.kind === 'none') return 'main';
   return items === 1 ? 'map' : undefined;
 }

@@ -45,12 +45,17 @@ export const createLeaseFailure = ({ leaseMs }: OpenInput): Failure => ({
  * cutting a part at the same time, and `concurrency` permits one more attempt.
  */
 export function mayStartBlock(
-  job: Pick<JobFacts, 'cut'> & { readonly spec: JobSpec; readonly hasOpenPart: boolean },
+  job: Pick<JobFacts, 'cut'> & {
+    readonly spec: JobSpec;
+    readonly hasOpenPart: boolean;
+    readonly needsAdmission: boolean;
+  },
   { from, to }: BlockHead,
 ): boolean {
   const { paused, cancelling, options } = job.spec;
   // Only the leader follows a limit of 0 slots on a node.
   if (paused === true || cancelling !== undefined || Object.values(options.hosts ?? {}).includes(0)) return false;
+  if (job.needsAdmission) return false;
   return to === from + 1 && job.cut === from && !job.hasOpenPart && fitsAnySlot(options);
 }
 

@@ -58,8 +58,10 @@ export interface StoredPart {
   readonly to: number;
   readonly tries: number;
   readonly avoid?: NodeId | undefined;
-  /** End of the pause before a retry (clock of the store, ms). Only open parts keep this field and the next six. */
+  /** End of the pause before a retry (clock of the store, ms). Only open parts keep this field and the next ones. */
   readonly notBefore?: number | undefined;
+  /** Number of the `tries` that have paused a quota, and so have used no retry. */
+  readonly pauses?: number | undefined;
   readonly needsMemory?: boolean | undefined;
   /** A worker that the item shared with other jobs has died. */
   readonly runsAlone?: boolean | undefined;
@@ -105,6 +107,8 @@ export interface JobFacts {
   readonly cut: number;
   readonly retries: number;
   readonly retryDelayMs?: number | null | undefined;
+  /** The start time of a delayed job. */
+  readonly startAt?: number | null | undefined;
   /** True if the script defines `reduce`. `map` then produces keys and values, so a failed item gets no error line in the output. */
   readonly reduces: boolean;
 }
@@ -158,6 +162,7 @@ export function toOpenPart(part: StoredPart, now = Number.POSITIVE_INFINITY): Op
     tries,
     avoid,
     notBefore = 0,
+    pauses = 0,
     needsMemory,
     runsAlone,
     returns = 0,
@@ -171,6 +176,7 @@ export function toOpenPart(part: StoredPart, now = Number.POSITIVE_INFINITY): Op
   const cooldownMs = Math.ceil(notBefore - now);
   const rest = {
     ...(cooldownMs > 0 && { cooldownMs }),
+    ...(pauses > 0 && { pauses }),
     ...(needsMemory === true && { needsMemory }),
     ...(runsAlone === true && { runsAlone }),
     ...(returns > 0 && { returns }),

@@ -43,7 +43,8 @@ export function decideSave(input: SaveInput): SaveDecision {
   const filterActs = <T extends { readonly job: JobId; readonly generation: number }>(acts: readonly T[]): T[] =>
     acts.filter((act) => act.job === id && act.generation === job?.generation);
   const named = [...request.parts, ...request.cuts, ...request.attempts, ...request.ended].filter((a) => a.job === id);
-  if (!job || isJobEnded(job.state) || job.state === 'submitted')
+  // A leader does not know yet that a user has just moved the start of a job.
+  if (!job || isJobEnded(job.state) || job.state === 'submitted' || (job.startAt ?? 0) > input.now)
     return { repeats: [], inserted: [], updated: [], cut: job?.cut ?? 0, stale: named.length > 0, refused: [] };
   const made = acceptParts(
     input,

@@ -10,6 +10,7 @@ import { places } from './migrations/places.js';
 import { readableSchema } from './migrations/readable-schema.js';
 import { repeats } from './migrations/repeats.js';
 import { setAsideJobs } from './migrations/set-aside-jobs.js';
+import { tenants } from './migrations/tenants.js';
 
 /** Migrations in order. Each runs once per database. Never change a released migration; append a new one. */
 export const migrations: readonly Migration[] = [
@@ -26,6 +27,7 @@ export const migrations: readonly Migration[] = [
   repeats,
   setAsideJobs,
   places,
+  tenants,
 ];
 
 /** Returns whether the migrations that have run on a database stop before the last one of 0.3.0. A new database has run none. */

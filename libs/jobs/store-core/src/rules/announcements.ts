@@ -52,7 +52,7 @@ const rules = new Map([
   defineRule(contracts.createJob, (_, { job: created, existed, started }) => {
     const { job, retry } = created.spec;
     // The first event needs no announcement, because nobody follows a job before it exists.
-    if (created.state === 'submitted') return [];
+    if (created.state === 'submitted' || contracts.isAsleep(created)) return [];
     // A job that existed before, or that continues another job, may already have parts. So the leader must read it from the store.
     if (existed || retry !== undefined) return [announceChange(job)];
     return [{ kind: 'jobChanged', body: { job, created, ...(started && { part: started.part }) } }];

@@ -10,10 +10,12 @@ import {
   jobDefaults,
   optionUnits,
 } from '@das/contracts';
+import { toIsoString } from '@das/kernel';
+import { findStartTime } from './job-times.js';
 
 /** The result of a request to change options of a job. */
 export type ChangeDecision =
-  | { readonly outcome: 'same' | 'ended' }
+  | { readonly outcome: 'same' | 'ended' | 'started' }
   | {
       readonly outcome: 'changed';
       readonly spec: JobSpec;
@@ -21,13 +23,23 @@ export type ChangeDecision =
       readonly note: string;
       /** Set if the rate changes: the maximum time until the next start (ms). The reservations of the old rate may reach much further. */
       readonly nextStartInMs: number | undefined;
+      /** Set if the start of a delayed job moves. */
+      readonly startAt: number | undefined;
     };
 
 /** Applies changes to the options of a job. A pause keeps the option `concurrency`, and every other value of it ends the pause. */
-export function decideChange({ spec, state }: Pick<JobRecord, 'spec' | 'state'>, given: JobChanges): ChangeDecision {
+export function decideChange(
+  job: Pick<JobRecord, 'spec' | 'state' | 'startAt'>,
+  given: JobChanges,
+  now: number,
+): ChangeDecision {
+  const { spec, state } = job;
   if (isJobEnded(state)) return { outcome: 'ended' };
+  const startAt = findNewStart(given, now);
+  if (startAt !== undefined && (job.startAt ?? 0) <= now) return { outcome: 'started' };
   const { paused: wasPaused = false, isOrphaned: wasOrphaned, revision = 0, ...rest } = spec;
-  const { isOrphaned = wasOrphaned, ...changes } = given;
+  const moved = startAt !== undefined && { delayMs: null, startAt: toIsoString(startAt) };
+  const { isOrphaned = wasOrphaned, ...changes } = { ...given, ...moved };
   const paused = changes.concurrency === undefined ? wasPaused : changes.concurrency === 0;
   const options = mergeOptions(spec.options, paused ? { ...changes, concurrency: undefined } : changes);
   const notes = [
@@ -41,7 +53,14 @@ export function decideChange({ spec, state }: Pick<JobRecord, 'spec' | 'state'>,
     spec: { ...rest, options, revision: revision + 1, ...(paused && { paused, ...(isOrphaned && { isOrphaned }) }) },
     note: `the job was changed: ${notes.join(', ')}`,
     nextStartInMs: options.rate === spec.options.rate ? undefined : gapMs,
+    startAt,
   };
+}
+
+/** A delay counts from the change. The default, which null restores, is to start at once. */
+function findNewStart({ delayMs, startAt }: JobChanges, now: number): number | undefined {
+  if (delayMs === undefined && startAt === undefined) return undefined;
+  return findStartTime({ delayMs: delayMs ?? undefined, startAt: startAt ?? undefined }, now) ?? now;
 }
 
 type Options = JobSpec['options'];

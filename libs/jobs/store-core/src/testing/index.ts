@@ -9,6 +9,7 @@ export {
 } from './memory/data.js';
 export * from './memory/change-job.js';
 export * from './memory/input.js';
+export { reserveStarts } from './memory/quotas.js';
 export * from './memory/terms.js';
 export * from './memory/views.js';
 export * from './memory/work.js';

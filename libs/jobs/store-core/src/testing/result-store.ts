@@ -26,6 +26,7 @@ export const storeOperations = {
   savePlan: { operation: contracts.savePlan },
   advanceJob: { operation: contracts.advanceJob },
   loadJobs: { operation: contracts.loadJobs },
+  wakeJobs: { operation: contracts.wakeJobs },
   loadParts: { operation: contracts.loadParts },
   findLiveAttempt: { operation: contracts.findLiveAttempt },
   findLiveAttempts: { operation: contracts.findLiveAttempts },

@@ -1,5 +1,6 @@
 /// <reference types="jest" />
 import { accessRules } from './access.contract.js';
+import { quotaRules } from './quotas.contract.js';
 import { repeatRules } from './repeats.contract.js';
 import { savePlanRules } from './save-plan.contract.js';
 import { objectRules } from './objects.contract.js';
@@ -61,6 +62,7 @@ export function resultStoreContract(name: string, start: () => Promise<StoreHarn
       smallJobRules,
       lockRules,
       startRules,
+      quotaRules,
       changeRules,
       sessionRules,
       accessRules,

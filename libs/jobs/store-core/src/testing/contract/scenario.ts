@@ -21,7 +21,7 @@ import type { ResultStore } from '../result-store.js';
 export interface StoreHarness {
   readonly store: ResultStore;
   readonly other: ResultStore;
-  /** `pass` makes all stored locks, the leases of jobs and the term `ms` older. `forget` deletes locks that were unused for a long time, as the store does periodically. */
+  /** `pass` makes all stored locks, the leases and start times of jobs and the term `ms` older. `forget` deletes locks that were unused for a long time, as the store does periodically. */
   readonly locks: { pass(ms: number): Promise<void>; forget(): Promise<void> };
   close(): Promise<void>;
 }

@@ -23,7 +23,8 @@ import { type Clock, type EpochMs, type JobId, type NodeId, type PartId, toEpoch
 
 import { type JobFacts, type StoredPart, isPartOpen, getOpenFacts } from '../../core/parts.js';
 import type { JobNode } from '../../rules/job-nodes.js';
-import { getAge } from '../../core/input.js';
+import type { StoredQuota } from '../../core/quotas.js';
+import { describeTimes } from '../../rules/job-times.js';
 import type { StoredLock } from '../../core/locks.js';
 import { getOverdue } from '../../core/open-jobs.js';
 import type { ResultStore } from '../result-store.js';
@@ -65,6 +66,8 @@ export interface MemoryJob {
   readonly nodeWork: Map<NodeId, JobNode>;
   command: CommandRun | undefined;
   createdAt: EpochMs;
+  startAt?: number | undefined;
+  isAsleep?: boolean;
   /** Times of the last request of the client, and of the last new items. */
   touchedAt: number;
   addedAt: number;
@@ -105,6 +108,8 @@ interface MemoryKey {
 /** The tables of the store. Several store instances can share them. */
 export interface MemoryData {
   readonly jobs: Map<JobId, MemoryJob>;
+  /** Quotas by owner and key. */
+  readonly quotas: Map<string, StoredQuota>;
   readonly blobs: Map<string, Uint8Array>;
   /** Copies of objects by storage key. */
   readonly objects: Map<string, MemoryObject>;
@@ -131,6 +136,7 @@ export interface MemoryData {
 
 export const createEmptyData = (): MemoryData => ({
   jobs: new Map(),
+  quotas: new Map(),
   blobs: new Map(),
   objects: new Map(),
   keys: new Map(),
@@ -168,7 +174,7 @@ export function toJobFacts(job: MemoryJob): JobFacts {
   const { state, generation, sealed, items, cut, spec } = job;
   const { retries, retryDelayMs } = spec.options;
   const facts = { state, generation, sealed, items, cut, retries, retryDelayMs, reduces: spec.functions.reduce };
-  return { ...facts, openInput: getOpenFacts(spec) };
+  return { ...facts, openInput: getOpenFacts(spec), startAt: job.startAt };
 }
 
 export function toJobRecord(job: MemoryJob, { clock }: Pick<MemoryContext, 'clock'>): JobRecord {
@@ -188,7 +194,7 @@ export function toJobRecord(job: MemoryJob, { clock }: Pick<MemoryContext, 'cloc
     sandboxes,
     command: job.command,
     createdAt,
-    ...getAge(spec, createdAt, clock.now()),
+    ...describeTimes(spec, job, clock.now()),
     ...getOverdue({ ...job, openInput: getOpenInput(spec) }, clock.now()),
     finishedAt,
   };

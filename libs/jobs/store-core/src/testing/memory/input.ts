@@ -1,4 +1,4 @@
-import { type ReplyOf, type RequestOf, limits } from '@das/contracts';
+import { type ReplyOf, type RequestOf, isAsleep, limits } from '@das/contracts';
 import type * as contracts from '@das/contracts';
 import {
   decideAppend,
@@ -12,6 +12,9 @@ import { createLeaseFailure, decideExpiry, mayStartBlock } from '../../core/open
 import { takeItemsPage } from '../../core/pages.js';
 import { type StoredPart, createPart, isPartOpen, toOpenPart } from '../../core/parts.js';
 import { createBundleNotFoundFault, checkBlock, checkDigest, checkSpec } from '../../rules/request-checks.js';
+import { needsAdmission } from '../../core/quotas.js';
+import { findStartTime } from '../../rules/job-times.js';
+import { findEarlier, findQuotas, setQuotas, toLeaderRecord } from './quotas.js';
 import { findCopies } from './objects.js';
 import { pages, formatRestartNote } from '../../rules/reply-pages.js';
 import { releaseKey, findJobByKey, sealKey, claimKey, compareStoredKey } from './idempotency-keys.js';
@@ -37,6 +40,7 @@ export const createJob: MemoryOperation<'createJob'> = (context, request, raw) =
   if (spec.bundle === undefined) checkDigest('spec.code', spec.code, codeText);
   else if (findCopies(context, [spec.code]).length === 0) throw createBundleNotFoundFault(spec.code);
   if (block) checkBlock(block, raw);
+  const now = context.clock.now();
   const job: MemoryJob = {
     spec,
     ...getFirstState(request),
@@ -49,7 +53,8 @@ export const createJob: MemoryOperation<'createJob'> = (context, request, raw) =
     nodeWork: new Map(),
     command: undefined,
     printed: [],
-    createdAt: context.clock.now(),
+    createdAt: now,
+    startAt: findStartTime(spec.options, now),
     touchedAt: context.clock.now(),
     addedAt: context.clock.now(),
     finishedAt: undefined,
@@ -65,11 +70,16 @@ export const createJob: MemoryOperation<'createJob'> = (context, request, raw) =
   if (spec.retry !== undefined) continueJob(job, requireJob(context, spec.retry.of), spec.retry.items);
   if (spec.bundle === undefined) context.data.blobs.set(spec.code, new TextEncoder().encode(codeText));
   context.data.jobs.set(spec.job, job);
-  const started = startJob(context, job, request);
+  job.isAsleep = isAsleep(toJobRecord(job, context));
+  setQuotas(context, job);
+  const started = isHeld(context, job) ? undefined : startJob(context, job, request);
   claimKey(context, request);
   publishState(context, job);
-  return { job: toJobRecord(job, context), existed: false, started };
+  return { job: { ...toLeaderRecord(context, job), ...findEarlier(context, job) }, existed: false, started };
 };
+
+const isHeld = (context: MemoryContext, job: MemoryJob): boolean =>
+  findQuotas(context, job).some((quota) => needsAdmission(quota, context.clock.now()));
 
 /** Assigns the only part of the job to the node that the request names. Returns undefined if the leader must assign the parts. */
 function startJob(
@@ -125,7 +135,8 @@ export const appendBlock: MemoryOperation<'appendBlock'> = (context, request, ra
 /** Assigns the new item of an open job to the node that the request names, if the rules permit it. */
 function startBlock(context: MemoryContext, job: MemoryJob, { block, startOn }: Ask<typeof contracts.appendBlock>) {
   const hasOpenPart = [...job.parts.values()].some(isPartOpen);
-  if (startOn === undefined || !mayStartBlock({ ...job, hasOpenPart }, block)) return {};
+  if (startOn === undefined || !mayStartBlock({ ...job, hasOpenPart, needsAdmission: isHeld(context, job) }, block))
+    return {};
   const { term } = context.data;
   const part = startOnlyPart('map', startOn, term, job.addedAt, block.from);
   job.parts.set(part.part, part);

@@ -12,7 +12,7 @@ import * as locks from './locks.js';
 import * as nodes from './nodes.js';
 import * as objects from './objects.js';
 import * as rows from './rows.js';
-import { reserveStarts } from './starts.js';
+import { reserveStarts } from './quotas.js';
 import { readTimeline } from './timeline.js';
 import * as tokens from './tokens.js';
 import * as views from './views.js';

@@ -17,6 +17,7 @@ import { listFits } from '../../rules/job-nodes.js';
 import { type StoredPart, toOpenPart, isPartOpen, toPartView } from '../../core/parts.js';
 import { takeFittingJson, takeFittingParts, pages } from '../../rules/reply-pages.js';
 import {
+  type MemoryContext,
   type MemoryOperation,
   type MemoryJob,
   comparePosition,
@@ -25,21 +26,36 @@ import {
   requireJob,
   toJobRecord,
 } from './data.js';
+import { findEarlier, toLeaderRecord } from './quotas.js';
 
 const sortByCreation = (jobs: Iterable<MemoryJob>): MemoryJob[] =>
   [...jobs].sort((a, b) => a.createdAt - b.createdAt || (a.spec.job < b.spec.job ? -1 : 1));
 
+const toPage = (context: MemoryContext, jobs: readonly MemoryJob[]) => ({
+  jobs: jobs.slice(0, pages.jobsMax).map((job) => ({ record: toLeaderRecord(context, job), counts: toJobCounts(job) })),
+  more: jobs.length > pages.jobsMax,
+});
+
 export const loadJobs: MemoryOperation<'loadJobs'> = (context, { after, job }) => {
-  const toView = (j: MemoryJob) => ({ record: toJobRecord(j, context), counts: toJobCounts(j) });
   if (job !== undefined) {
     const only = context.data.jobs.get(job);
-    return { jobs: only ? [toView(only)] : [], more: false };
+    if (only === undefined) return { jobs: [], more: false };
+    const record = { ...toLeaderRecord(context, only), ...findEarlier(context, only) };
+    return { jobs: [{ record, counts: toJobCounts(only) }], more: false };
   }
   const all = sortByCreation(context.data.jobs.values());
   const rest = all
     .slice(all.findIndex((j) => j.spec.job === after) + 1)
-    .filter(({ state }) => state !== 'submitted' && !isJobEnded(state));
-  return { jobs: rest.slice(0, pages.jobsMax).map(toView), more: rest.length > pages.jobsMax };
+    .filter(({ state, isAsleep }) => state !== 'submitted' && !isJobEnded(state) && isAsleep !== true);
+  return toPage(context, rest);
+};
+
+export const wakeJobs: MemoryOperation<'wakeJobs'> = (context) => {
+  const isDue = ({ isAsleep, state, startAt = 0 }: MemoryJob): boolean =>
+    isAsleep === true && !isJobEnded(state) && startAt <= context.clock.now() + limits.wakeAheadMs;
+  const due = [...context.data.jobs.values()].filter(isDue);
+  for (const job of due.slice(0, pages.jobsMax)) job.isAsleep = false;
+  return toPage(context, due);
 };
 
 export const loadParts: MemoryOperation<'loadParts'> = (context, request) => {

@@ -24,6 +24,7 @@ import {
   toJobRecord,
 } from './data.js';
 import { restartSplit } from './input.js';
+import { pauseQuota } from './quotas.js';
 
 type Ask<O> = RequestOf<O>;
 
@@ -73,7 +74,7 @@ export const cancelJob: MemoryOperation<'cancelJob'> = (context, request) => {
   const job = context.data.jobs.get(request.job);
   const { outcome, spec } = decideCancel(job, [...(job?.parts.values() ?? [])].some(isPartOpen), request);
   if (!job) return { outcome };
-  job.spec = spec ?? job.spec;
+  if (spec !== undefined) Object.assign(job, { spec, isAsleep: false });
   if (outcome === 'cancelled') moveJob(context, job, 'cancelled', createCancelFailure(request.reason));
   return { outcome, job: toJobRecord(job, context) };
 };
@@ -180,6 +181,7 @@ function apply(
   const work = addNodeWork(job.nodeWork.get(request.node)?.work, request);
   if (work !== undefined)
     job.nodeWork.set(request.node, { ...job.nodeWork.get(request.node), node: request.node, work });
+  if (decision.pausedUntil !== undefined) pauseQuota(context, job, decision.pausedUntil);
   if (decision.sealed === undefined) return;
   job.sealed = true;
   moveJob(context, job, 'running');
