@@ -30,12 +30,13 @@ import { type JobEndSignal, JobSignalsService } from './job-signals.service.js';
 import { itemsMax, listRunningItems } from './running-items.js';
 import { toJobView } from './view.js';
 import { WaitingReasonsService } from './waiting-reasons.service.js';
+import { checkStart } from '../shared/check-schedule.js';
 import type { Caller } from '../shared/caller.js';
 
 const createFault = (field: string, reason: string, hint?: string): Fault => createFieldFault(field, reason, { hint });
 
 /** @throws Fault REQUEST_INVALID if there is no change, or if one cannot take effect in this job. `now` is the current Unix time (ms). */
-function checkChanges({ spec, createdAt }: JobRecord, changes: JobChanges, now: number): void {
+function checkChanges({ spec, createdAt, startAt = createdAt }: JobRecord, changes: JobChanges, now: number): void {
   const given = changeableFields.filter(({ path }) => getOption(changes, path) !== undefined);
   if (given.length === 0)
     throw new Fault('REQUEST_INVALID', 'the request changes no option', {
@@ -45,6 +46,7 @@ function checkChanges({ spec, createdAt }: JobRecord, changes: JobChanges, now: 
     if (needs !== undefined && !spec.functions.map)
       throw createFault(path, `this option applies only to ${optionNeeds[needs]}`);
   }
+  checkStart(changes, now);
   const { rate, deadlineMs } = changes;
   if (rate && spec.command?.perItem === false)
     throw createFault(
@@ -52,10 +54,10 @@ function checkChanges({ spec, createdAt }: JobRecord, changes: JobChanges, now: 
       `one process of the command reads many items, so the nodes cannot delay single items`,
       `das cancel ${spec.job}; das retry ${spec.job} --rate ${rate} keeps the finished items, and starts a process for each other item`,
     );
-  if (deadlineMs && createdAt + deadlineMs <= now)
+  if (deadlineMs && startAt + deadlineMs <= now)
     throw createFault(
       'deadlineMs',
-      `a deadline counts from the creation of the job, which was ${formatDuration(now - createdAt)} ago`,
+      `a deadline counts from the submission or the start time of the job, which was ${formatDuration(now - startAt)} ago`,
       `choose a longer time, or end the job with das cancel ${spec.job}`,
     );
 }
@@ -115,6 +117,12 @@ export class JobsService {
       throw new Fault('JOB_ENDED', `job ${job} has ended (${current.state}), so its options can no longer be changed`, {
         hint: `das retry ${job}${current.state === 'succeeded' ? ' --all' : ''} runs it again, and accepts other options`,
       });
+    if (outcome === 'started')
+      throw createFault(
+        changes.startAt === undefined ? 'delayMs' : 'startAt',
+        `job ${job} has no start time in the future, so its start cannot be moved`,
+        `das job pause ${job} keeps further items from starting`,
+      );
     return this.read(job);
   }
 

@@ -15,7 +15,7 @@ import { toShownCounts } from '@das/store-core';
 
 /** Converts a job to its representation in the API. If `counts` is missing and the job succeeded, reports all its items as committed. */
 export function toJobView(record: JobRecord, counts: JobCounts | undefined): JobView {
-  const { spec } = record;
+  const { spec, createdAt, startAt } = record;
   const open = getOpenInput(spec);
   const counted = counts ?? { committed: record.state === 'succeeded' ? record.items : 0, failed: 0 };
   const finished = record.finishedAt === undefined ? {} : toFinishTimes(record.createdAt, record.finishedAt);
@@ -23,6 +23,7 @@ export function toJobView(record: JobRecord, counts: JobCounts | undefined): Job
     id: spec.job,
     name: spec.name,
     owner: spec.owner,
+    tenant: spec.options.tenant,
     folder: spec.options.origin?.folder,
     ...toExtensionView(spec),
     ...(spec.retry === undefined ? {} : { retryOf: spec.retry.of }),
@@ -52,7 +53,8 @@ export function toJobView(record: JobRecord, counts: JobCounts | undefined): Job
     openParts: counts?.open ?? 0,
     ...(!isJobEnded(record.state) && { options: pickChangeable(spec.options) }),
     createdAt: toIsoString(record.createdAt),
-    ...(spec.options.deadlineMs && { deadlineAt: toIsoString(record.createdAt + spec.options.deadlineMs) }),
+    ...(startAt !== undefined && { startAt: toIsoString(startAt) }),
+    ...(spec.options.deadlineMs && { deadlineAt: toIsoString((startAt ?? createdAt) + spec.options.deadlineMs) }),
     ...finished,
     limits: spec.options.limits,
     ...(record.sandboxes === undefined ? {} : { sandboxes: record.sandboxes }),

@@ -4,6 +4,7 @@ import {
   type JobState,
   type PartState,
   type Waiting,
+  explainDelay,
   explainPause,
   isJobEnded,
   jobsWaiting,
@@ -53,11 +54,12 @@ export class WaitingReasonsService implements OnApplicationBootstrap, OnApplicat
     return waiting === undefined ? {} : { waiting };
   }
 
-  /** Like {@link find}, but the record decides whether the job is paused, because the leader reports this a moment later. */
-  findForRecord({ spec, state }: JobRecord): { readonly waiting?: Waiting } {
+  /** Like {@link find}, but the record decides whether the job is paused or delayed, because the leader learns that later. */
+  findForRecord({ spec, state, startAt, startsInMs }: JobRecord): { readonly waiting?: Waiting } {
     if (spec.paused === true && !isJobEnded(state)) return { waiting: explainPause(spec.job, spec.isOrphaned) };
+    if (startsInMs !== undefined && !isJobEnded(state)) return { waiting: explainDelay(startAt!) };
     const found = this.find(spec.job, state);
-    return found.waiting?.code === 'paused' ? {} : found;
+    return found.waiting?.code === 'paused' || found.waiting?.code === 'delay' ? {} : found;
   }
 
   /** Returns why a part waits, like {@link find} for a job. Only pending parts wait. */

@@ -8,7 +8,9 @@ import {
   type NodeFit,
   type OpenPart,
   type Waiting,
+  type ReplyOf,
   knownNewOptions,
+  wakeJobs,
 } from '@das/contracts';
 import type { LoadedJob } from '@das/scheduler';
 import type { JobId } from '@das/kernel';
@@ -69,6 +71,12 @@ export class JobLoader {
       this.#unreadable.delete(job);
     }
     return { jobs: this.#selectReadable(body.jobs), next };
+  }
+
+  /** Returns a page of the readable jobs whose start is near. */
+  async wakeJobs(): Promise<ReplyOf<typeof wakeJobs>> {
+    const { body } = await this.bus.request(wakeJobs, { ...known }, { once: true });
+    return { jobs: this.#selectReadable(body.jobs), more: body.more };
   }
 
   async readJob(job: JobId): Promise<LoadedJob | undefined> {

@@ -140,6 +140,7 @@ export class LeaderService implements OnApplicationBootstrap, OnApplicationShutd
     this.log.info({ term }, 'leader: became leader');
     this.#termCancels = this.#feed(scheduler);
     scheduler.handle({ kind: 'poll' });
+    scheduler.handle({ kind: 'wakeDue' });
     void this.#reportDepartedNodes(scheduler);
   }
 
@@ -163,6 +164,7 @@ export class LeaderService implements OnApplicationBootstrap, OnApplicationShutd
       clock.callEvery(tickMs, () => scheduler.handle({ kind: 'tick', at: clock.monotonic() })),
       clock.callEvery(progressMs, () => scheduler.publishProgress()),
       clock.callEvery(pollMs, () => scheduler.handle({ kind: 'poll' })),
+      clock.callEvery(pollMs, () => scheduler.handle({ kind: 'wakeDue' })),
       clock.callEvery(rollCallMs, callRoll),
     ];
     callRoll();

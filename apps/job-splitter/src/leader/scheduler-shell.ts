@@ -18,6 +18,7 @@ import {
   type SchedulerEvent,
   type SchedulerExtension,
   type SchedulerState,
+  ReviewTimer,
   stepScheduler,
   createScheduler,
   toPermanentFailure,
@@ -40,9 +41,6 @@ const counterNames = {
   rangeRead: 'das_leader_range_reads_total',
 } as const satisfies Record<MetricEvent['kind'], string>;
 
-/** A review that is due within this time gets its own tick (ms). */
-const soonMs = 100;
-
 type Of<K extends SchedulerEffect['kind']> = Extract<SchedulerEffect, { kind: K }>;
 
 /**
@@ -53,7 +51,7 @@ export class SchedulerShell {
   readonly #state: SchedulerState;
   readonly #loader: JobLoader;
   #cancelPlan: Cancel = () => undefined;
-  #awaitsReview = false;
+  readonly #reviews: ReviewTimer;
   #waiting = { text: '', at: -Infinity };
 
   constructor(
@@ -66,6 +64,10 @@ export class SchedulerShell {
     trustedUntil: number,
     private readonly onOver: (current: number) => void,
   ) {
+    this.#reviews = new ReviewTimer(
+      (ms, fire) => context.clock.callAfter(ms, fire),
+      () => this.handle({ kind: 'tick' }),
+    );
     this.#loader = new JobLoader(context.bus);
     this.#state = createScheduler(
       term,
@@ -112,18 +114,7 @@ export class SchedulerShell {
     for (const { kind, cause } of this.#state.assigner.incidents.splice(0))
       this.context.metrics.count(counterNames[kind], 1, { cause });
     for (const effect of effects) this.#do(effect);
-    this.#awaitReview();
-  }
-
-  /** Adds a tick for a review that is due soon. The next regular tick would be too late. */
-  #awaitReview(): void {
-    const dueMs = this.#state.assigner.dirtyJobs.nextReviewAt - this.context.clock.monotonic();
-    if (this.#awaitsReview || dueMs <= 0 || dueMs > soonMs) return;
-    this.#awaitsReview = true;
-    this.context.clock.callAfter(Math.ceil(dueMs), () => {
-      this.#awaitsReview = false;
-      this.handle({ kind: 'tick' });
-    });
+    this.#reviews.update(this.#state, this.context.clock.monotonic());
   }
 
   #do(effect: SchedulerEffect): void {
@@ -141,6 +132,8 @@ export class SchedulerShell {
         return void this.#ask(expireJob, { job: effect.job }, 'leader: an open job could not be expired', effect);
       case 'readJobs':
         return void this.#readJobs(effect);
+      case 'wakeJobs':
+        return void this.#wakeJobs();
       case 'readJob':
         return void this.#readJob(effect);
       case 'readParts':
@@ -234,6 +227,11 @@ export class SchedulerShell {
       this.context.log.warn({ error: getErrorMessage(error) }, 'leader: the jobs could not be read; retrying');
       this.handle({ kind: 'jobsRead', epoch, jobs: undefined });
     }
+  }
+
+  /** The polls report it if the store is unavailable. */
+  async #wakeJobs(): Promise<void> {
+    this.handle({ kind: 'jobsWoken', page: await this.#loader.wakeJobs().catch(() => undefined) });
   }
 
   async #readJob({ read }: Of<'readJob'>): Promise<void> {

@@ -61,6 +61,8 @@ const notForOpenJobs = {
   resume: 'results are reused when a job is submitted, and an open job has no items then',
   reuse: 'results are reused when a job is submitted, and an open job has no items then',
   sample: 'the client of an open job decides how many items it adds',
+  delayMs: 'the client of an open job decides when it adds items',
+  startAt: 'the client of an open job decides when it adds items',
 } as const;
 
 function checkOpenJob(submission: Submission): void {

@@ -5,6 +5,7 @@ import {
   Fault,
   commandSchema,
   withUnixLines,
+  hasSharedLimit,
   hasTrait,
   createFieldFault,
 } from '@das/contracts';
@@ -30,7 +31,10 @@ export function withCommand(submission: CheckedSubmission): CheckedSubmission {
   // A command that returns files needs one process for each item. Otherwise the node could not know which item has written a file.
   // The node also controls when an item starts only if the item has its own process.
   const needsOwnProcess =
-    submission.outputFiles === true || submission.rate !== undefined || (submission.itemsPerSlot ?? 1) > 1;
+    submission.outputFiles === true ||
+    submission.rate !== undefined ||
+    hasSharedLimit(submission) ||
+    (submission.itemsPerSlot ?? 1) > 1;
   const watchesItems = spec.timed === true || spec.live === true || spec.skip !== undefined;
   const perItem = spec.perItem || ((needsOwnProcess || watchesItems) && spec.once !== true);
   const whole = { ...spec, perItem };

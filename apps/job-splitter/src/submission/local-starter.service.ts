@@ -9,6 +9,7 @@ import {
   type createJob,
   fitsAnySlot,
   getHostSlots,
+  hasSharedLimit,
   isRemoteFor,
   limits,
   optionsWith,
@@ -104,7 +105,7 @@ export function canStartHere({ spec, items }: Create): boolean {
   const { input, options, retry, command, contact } = spec;
   if (retry !== undefined || command?.once === true) return false;
   if (optionsWith.needsLeader.some((name) => options[name] !== undefined)) return false;
-  if (!fitsAnySlot(options) || getHostSlots(options, contact) === 0) return false;
+  if (hasSharedLimit(options) || !fitsAnySlot(options) || getHostSlots(options, contact) === 0) return false;
   // Another machine probably needs remote execution. It could return the part before the leader knows the job, which costs seconds.
   if (isRemoteFor(spec, contact)) return false;
   return input.kind === 'none' || (items === 1 && input.kind !== 'split');

@@ -33,6 +33,9 @@ export function mergeChanges(old: Submission, changes: Changes, hasArchive: bool
     : { command: merge(keepCommand(old), changes.command) };
   return {
     ...old,
+    // The delay of the earlier job was no property of its items.
+    delayMs: undefined,
+    startAt: undefined,
     ...changes,
     params: merge(old.params, changes.params),
     env: merge(old.env, changes.env),

@@ -1,8 +1,9 @@
 import { Inject, Injectable, Optional } from '@nestjs/common';
 import { type JobRecord, type JobSpec, isTraceparent, jobIdSchema, toExtensionAudit } from '@das/contracts';
-import type { JobId, NodeId } from '@das/kernel';
-import { NEW_ID, NODE_ID, beginJobTrace, withSpan } from '@das/platform';
+import type { Clock, JobId, NodeId } from '@das/kernel';
+import { CLOCK, NEW_ID, NODE_ID, beginJobTrace, withSpan } from '@das/platform';
 import type { Caller } from '../shared/caller.js';
+import { checkStart, checkTenant } from '../shared/check-schedule.js';
 import { MetricsService } from '../shared/metrics.service.js';
 import { OwnersService } from '../shared/owners.service.js';
 import { Admission } from './admission.js';
@@ -33,6 +34,7 @@ export class SubmitterService {
 
   constructor(
     @Inject(NEW_ID) private readonly createId: () => string,
+    @Inject(CLOCK) private readonly clock: Clock,
     @Inject(NODE_ID) private readonly node: NodeId,
     private readonly owners: OwnersService,
     private readonly references: ReferencesService,
@@ -76,6 +78,8 @@ export class SubmitterService {
     const rules = keyHash === undefined ? this.sandbox : (this.extension ?? this.sandbox);
     // 1. Parse.
     const parsed = rules.validate(parseSubmission(value, archive !== undefined), keyHash);
+    checkStart(parsed, this.clock.now());
+    checkTenant(parsed);
     // 2. Permit.
     const permitted = await permitSubmission(parsed, caller, this.owners);
     const offer = await this.offers.check(permitted);
@@ -96,7 +100,8 @@ export class SubmitterService {
     const spec = rules.completeSpec({ ...built, sealedEnv }, facts);
     // 6. Store. The nodes can start their workers while the items are still being uploaded or made.
     const newJob = { ...this.toNewJob({ ...spec, workerKey: deriveWorkerKey(spec, digest) }, draft), keyed };
-    if (kind.kind === 'split' || options.upload !== undefined) this.prewarmer.announce(spec);
+    const isDelayed = (parsed.delayMs ?? parsed.startAt) !== undefined;
+    if (!isDelayed && (kind.kind === 'split' || options.upload !== undefined)) this.prewarmer.announce(spec);
     const record = await rules.store(newJob, blocks, facts);
     if (record.spec.job === job) this.recordSubmission(record.spec, caller);
     return record;

@@ -21,6 +21,7 @@ export {
   toNodeLostEvent,
 } from './core/messages.js';
 export { SchedulerExtension } from './core/assigner/state.js';
+export { ReviewTimer } from './core/review-timer.js';
 export { toFirstAssignment } from './core/first-assignment.js';
 export { stepScheduler, createScheduler } from './core/scheduler.js';
 export {

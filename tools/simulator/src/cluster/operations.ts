@@ -31,6 +31,8 @@ export const operations = {
   savePlan: withoutBytes(memory.savePlan),
   advanceJob: withoutBytes(memory.advanceJob),
   loadJobs: withoutBytes(memory.loadJobs),
+  wakeJobs: withoutBytes(memory.wakeJobs),
+  reserveStarts: withoutBytes(memory.reserveStarts),
   loadParts: withoutBytes(memory.loadParts),
   stageOutput: withoutBytes(memory.stageOutput),
   commitPart: withoutBytes(memory.commitPart),

@@ -44,6 +44,10 @@ export class SchedulerRunner {
         return this.cluster.store.ask(this.process, 'expireJob', { job: effect.job }, callOptions, () => undefined);
       case 'readJobs':
         return this.#readJobs(scheduler, effect.epoch, []);
+      case 'wakeJobs':
+        return this.cluster.store.ask(this.process, 'wakeJobs', {}, { timeoutMs: 2_000, tryMs: 2_000 }, (outcome) =>
+          this.step(scheduler, { kind: 'jobsWoken', page: toResult(outcome).reply }),
+        );
       case 'readJob':
         return this.#readJob(scheduler, effect);
       case 'readParts':

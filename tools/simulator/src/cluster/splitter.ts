@@ -4,6 +4,7 @@ import {
   type LeadershipEffect,
   type SchedulerEvent,
   type SchedulerState,
+  ReviewTimer,
   defaultAssignerConfig,
   resignTerm,
   createLeadership,
@@ -29,6 +30,10 @@ import { SchedulerRunner } from './scheduler-runner.js';
 export class Splitter {
   #leadership: Leadership;
   readonly #performer: SchedulerRunner;
+  readonly #reviews = new ReviewTimer(
+    (ms, fire) => this.process.runAfter(ms, fire),
+    () => this.handle({ kind: 'tick' }),
+  );
   scheduler: SchedulerState | undefined;
 
   constructor(
@@ -49,6 +54,7 @@ export class Splitter {
     process.runEvery(splitterHeartbeatMs, sendHeartbeat);
     process.runEvery(tickMs, () => this.#tick());
     process.runEvery(pollMs, () => this.handle({ kind: 'poll' }));
+    process.runEvery(pollMs, () => this.handle({ kind: 'wakeDue' }));
   }
 
   stop(): void {
@@ -126,5 +132,6 @@ export class Splitter {
         this.cluster.checker.fail('derived values are correct', text);
     this.cluster.onSchedulerEffects(this.process, event, effects);
     for (const effect of effects) this.#performer.perform(scheduler, effect);
+    this.#reviews.update(scheduler, this.process.readClock());
   }
 }

@@ -1,4 +1,4 @@
-import { fitsAnySlot } from '@das/contracts';
+import { fitsAnySlot, hasSharedLimit } from '@das/contracts';
 import {
   type AssignerState,
   type TrackedNode,
@@ -24,6 +24,7 @@ const roundsMin = 1.5;
 function mayQueue({ jobs }: AssignerState, job: WorkspaceJob, now: number): boolean {
   const { options } = job.record.spec;
   if (options.concurrency !== undefined || options.rate !== undefined || !fitsAnySlot(options)) return false;
+  if (hasSharedLimit(options)) return false;
   if (!job.fits.hasLocalNode || (job.times.msPerItem ?? Infinity) > itemMsMax || !hasWork(job, now)) return false;
   return [...jobs.values()].every((other) => other === job || other.fits.waitingSince === undefined);
 }

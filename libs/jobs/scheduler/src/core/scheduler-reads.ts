@@ -75,6 +75,24 @@ function continuePoll(scheduler: SchedulerState): SchedulerEffect[] {
   return [];
 }
 
+/** Asks for the delayed jobs that start soon, unless the leader is behind with its events. */
+export function wakeJobs(scheduler: SchedulerState): SchedulerEffect[] {
+  if (scheduler.isWaking || scheduler.isResting || scheduler.queue.length >= polledMax) return [];
+  scheduler.isWaking = true;
+  return [{ kind: 'wakeJobs' }];
+}
+
+/** The store returns a job only once. So after a lost reply, the next event `poll` must find it. */
+export function onJobsWoken(
+  scheduler: SchedulerState,
+  { page }: Extract<SchedulerEvent, { kind: 'jobsWoken' }>,
+): SchedulerEffect[] {
+  scheduler.isWaking = false;
+  if (page === undefined) scheduler.pollTicks = Number.POSITIVE_INFINITY;
+  const reads = (page?.jobs ?? []).flatMap((job) => processLoadedJob(scheduler, job, false));
+  return page?.more === true ? [...reads, ...wakeJobs(scheduler)] : reads;
+}
+
 /** Continues a poll that was paused because too many events were waiting in the queue. */
 export const resumePoll = (scheduler: SchedulerState): SchedulerEffect[] =>
   scheduler.isPollPaused && scheduler.queue.length < polledMax ? continuePoll(scheduler) : [];

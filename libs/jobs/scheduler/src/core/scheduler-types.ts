@@ -11,6 +11,7 @@ import type {
   assignParts,
   stopAttempts,
   savePlan,
+  wakeJobs,
 } from '@das/contracts';
 import type { JobId, NodeId } from '@das/kernel';
 import type { AssignerEvent } from './assigner/events.js';
@@ -47,6 +48,8 @@ export interface SchedulerState {
   pages: { readonly listed: Set<JobId>; after: JobId | undefined };
   /** True while the current poll is paused because too many events are waiting in `queue`. */
   isPollPaused: boolean;
+  /** A request for delayed jobs is in progress. */
+  isWaking: boolean;
   /** Number of events `poll` since the last one that was due. */
   pollTicks: number;
   /** The jobs whose open parts are being read. `true` means that the job must be read again afterwards. */
@@ -87,6 +90,10 @@ export type SchedulerEvent =
   | { readonly kind: 'trustExtended'; readonly until: number }
   /** Reads all unfinished jobs. The first poll starts the scheduler. Later polls find changes whose notification was lost. */
   | { readonly kind: 'poll' }
+  /** Asks for the delayed jobs that start soon. */
+  | { readonly kind: 'wakeDue' }
+  /** `page` is undefined if the request has failed. The store may have woken jobs anyway. */
+  | { readonly kind: 'jobsWoken'; readonly page: ReplyOf<typeof wakeJobs> | undefined }
   | { readonly kind: 'closed' }
   /** An event could not be applied because of a defect. The state is discarded and loaded again. */
   | { readonly kind: 'eventFailed' }
@@ -158,6 +165,7 @@ export type SchedulerEffect =
   | { readonly kind: 'stop'; readonly node: NodeId; readonly request: RequestOf<typeof stopAttempts> }
   | { readonly kind: 'advance'; readonly epoch: number; readonly request: RequestOf<typeof advanceJob> }
   | { readonly kind: 'readJobs'; readonly epoch: number; readonly after?: JobId }
+  | { readonly kind: 'wakeJobs' }
   | { readonly kind: 'readJob'; readonly read: JobRead }
   | { readonly kind: 'readParts'; readonly read: PartsRead }
   /** Sends `loadParts`, and passes the result as the event `rangeRead`. */

@@ -11,11 +11,13 @@ import {
   onJobRead,
   isPollDue,
   onJobsRead,
+  onJobsWoken,
   onPartsRead,
   startPoll,
   onReadFailed,
   postponeRead,
   resumePoll,
+  wakeJobs,
 } from './scheduler-reads.js';
 import {
   type SchedulerEffect,
@@ -45,6 +47,7 @@ export function createScheduler(
     polling: undefined,
     pages: { listed: new Set<JobId>(), after: undefined },
     isPollPaused: false,
+    isWaking: false,
     pollTicks: 0,
     loading: new Map<JobId, boolean>(),
     isInterrupted: false,
@@ -74,6 +77,10 @@ function applyEvent(scheduler: SchedulerState, event: SchedulerEvent, now: numbe
       return [];
     case 'poll':
       return isPollDue(scheduler) ? startPoll(scheduler) : [];
+    case 'wakeDue':
+      return wakeJobs(scheduler);
+    case 'jobsWoken':
+      return onJobsWoken(scheduler, event);
     case 'closed':
       scheduler.closed = true;
       scheduler.queue = [];

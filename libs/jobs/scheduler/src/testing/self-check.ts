@@ -41,6 +41,7 @@ export function listInconsistencies(
     ],
     ...jobs.flatMap((job) => [...compareJob(state, job), ...(compareExtended?.(job) ?? [])]),
     ...compareNodes(state, live),
+    ...compareQuotas(state, jobs),
   ];
   return comparisons.flatMap(([name, kept, computed]) =>
     kept === computed ? [] : `${name} is ${kept} instead of ${computed}`,
@@ -88,6 +89,17 @@ function compareFits({ record, fits, extension }: TrackedJob, running: readonly 
     [`remote nodes of ${id}`, extension === undefined ? remote.length : 0, 0],
     [`lost parts with an attempt of ${id}`, running.filter(({ lostOn }) => lostOn).length, 0],
   ];
+}
+
+function compareQuotas({ quotas }: AssignerState, jobs: readonly TrackedJob[]): Comparison[] {
+  return [...quotas.values()].flatMap((quota): Comparison[] => {
+    const own = jobs.filter((job) => job.quotas.includes(quota));
+    const running = own.flatMap(listAttempts).reduce((sum, { admitted }) => sum + (admitted?.running ?? 0), 0);
+    return [
+      [`jobs of ${quota.name}`, quota.jobs, own.length],
+      [`running items of ${quota.name}`, quota.running, running],
+    ];
+  });
 }
 
 function compareNodes({ nodes }: AssignerState, live: readonly LiveAttempt[]): Comparison[] {

@@ -1,6 +1,7 @@
 import type { Assignment, JobSpec, TimeSlice } from '@das/contracts';
 import { canEndWith } from '../first-assignment.js';
 import { calculateGrownTargetMs, getCutConfig, toBudgetMs } from './capacity/budget.js';
+import { describeAdmission } from './conditions/quotas.js';
 import { countUsableSlots, needsJobSlots } from './conditions/usable-slots.js';
 import { calculateTargetMs } from './part-size.js';
 import { countAttemptSlots } from './slots.js';
@@ -68,6 +69,8 @@ export function toAssignment(state: AssignerState, job: TrackedJob, part: Tracke
     from,
     to,
     tries,
+    ...(part.pauses > 0 && { pauses: part.pauses }),
+    ...describeAdmission(job, live),
     ...(part.repeat !== undefined && { isRepeat: true }),
     ...(job.record.sealed && { items: job.record.items }),
     ...(slots !== 1 && { slots }),

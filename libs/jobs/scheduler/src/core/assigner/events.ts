@@ -6,7 +6,6 @@ import {
   type Failure,
   type JobRecord,
   type NewPart,
-  type OpenPart,
   describePart,
   toAttemptKey,
   type HostReport,
@@ -28,15 +27,17 @@ import {
 } from './nodes.js';
 import type { LossReport } from './tracker/failure-detector.js';
 import type { AddedItems } from './tracker/job-input.js';
-import { setDeadline } from './conditions/deadlines.js';
 import { finishDeferred } from './deferred.js';
+import { applyCommit } from './conditions/quotas.js';
 import { outdateReads, startRepair } from './conditions/repairs.js';
 import { applyFit, hasOtherNode, recordRefusal, recordRun } from './fit/reports.js';
 import { stopLosers } from './speculative-attempts.js';
 import {
+  type JobCreated,
   type JobLoaded,
   type RangeReply,
   type StoreRefusal,
+  onJobCreated,
   onJobLoaded,
   onRangeRead,
   onStoreRejected,
@@ -52,16 +53,7 @@ interface RefusedAttempts extends StopRequest {
 /** Events of the cluster. They may arrive late, twice or never, so the assigner compares them with its own state. */
 export type AssignerEvent =
   | { readonly kind: 'jobChanged'; readonly job: JobId }
-  /**
-   * A new job that can run. `lines` contains the items of the job if they are small. `part` is set if the job has a single part, which was
-   * assigned to a node when the job was created.
-   */
-  | {
-      readonly kind: 'jobCreated';
-      readonly record: JobRecord;
-      readonly lines?: string | undefined;
-      readonly part?: OpenPart | undefined;
-    }
+  | ({ readonly kind: 'jobCreated' } & JobCreated)
   | ({ readonly kind: 'itemsAdded'; readonly job: JobId } & AddedItems)
   | ({ readonly kind: 'jobLoaded' } & JobLoaded)
   /**
@@ -119,7 +111,7 @@ export function apply(state: AssignerState, event: AssignerEvent, now: number): 
       return onItemsAdded(state, event.job, event, now);
     case 'allLoaded':
       state.jobs.allLoaded = true;
-      return;
+      return state.quotas.setAllLoaded();
     case 'jobLoaded':
       return onJobLoaded(state, event, now);
     case 'jobRemoved':
@@ -160,22 +152,6 @@ export function apply(state: AssignerState, event: AssignerEvent, now: number): 
   }
 }
 
-/** Adds a new job. All of its parts are known, so nothing must be loaded. */
-function onJobCreated(
-  state: AssignerState,
-  { record, lines, part }: Extract<AssignerEvent, { kind: 'jobCreated' }>,
-  now: number,
-): void {
-  const id = record.spec.job;
-  if (state.jobs.has(id)) return;
-  const job = state.createJob(record, { committed: 0, failed: 0, open: 0 });
-  job.input.add({ from: 0, to: record.items, lines }, record.cut);
-  setDeadline(job, now);
-  state.jobs.add(job);
-  state.dirtyJobs.add(id);
-  if (part !== undefined) addStartedPart(state, job, part, now);
-}
-
 /** Takes new items of an open job without a read. If an earlier announcement is missing, the store must tell who owns its items. */
 function onItemsAdded(state: AssignerState, id: JobId, added: AddedItems, now: number): void {
   const job = state.jobs.get(id);
@@ -214,6 +190,7 @@ function onAttemptFinished(state: AssignerState, finished: AttemptFinished, now:
   // If the attempt ran twice, its first run may have created other parts than this one reports.
   if (finished.outcome === 'alreadyCommitted') return startRepair(state, job, part.part, 'alreadyCommitted');
   job.extension?.observe({ kind: 'partCommitted', commit: finished, live }, now);
+  applyCommit(state, job, { part, live, children: finished.children }, now);
   removePart(state, job, part);
   for (const child of finished.children) addStartedPart(state, job, child, now, live);
   updateCounts(job, addSender(finished), !job.extension?.describeAttempt(live).isUntypical);

@@ -14,6 +14,7 @@ import type { TrackedPart, PartFacts } from './tracker/job-parts.js';
 import type { EndCause } from './metric-events.js';
 import type { Source } from './extension.js';
 import { forgetReady } from './conditions/ready-jobs.js';
+import { addToQuotas, removeFromQuotas } from './conditions/quotas.js';
 import { outdateReads } from './conditions/repairs.js';
 import { isPool } from './queues/pool-queue.js';
 import { markEnded } from './repeats.js';
@@ -96,6 +97,7 @@ export function addAttempt(
   part.live.set(attempt, live);
   state.nodes.addAttempt(tracked, live);
   job.attempts.add(live);
+  addToQuotas(state, job, { part, live, isNew: source !== 'other' }, now);
   if (source !== 'loan' && source !== 'extra' && !live.isSpeculative)
     setPlace(state, job, live, findPartPlace(job, part));
   job.extension?.observe({ kind: 'attemptAdded', live, part, source }, now);
@@ -148,6 +150,7 @@ export function addStartedPart(
 function releaseAttempt(state: AssignerState, job: TrackedJob, live: LiveAttempt): void {
   state.nodes.deleteAttempt(live);
   job.attempts.delete(live);
+  removeFromQuotas(state, job, live);
   job.progress.slowAttempts.delete(live);
 }
 

@@ -25,7 +25,7 @@ import { toAssignment } from './assignments.js';
 import { applyFit } from './fit/reports.js';
 import { reviewFits } from './fit/verdict.js';
 import { finishDeferred } from './deferred.js';
-import { forgetReady, findNextPending, updateReady } from './conditions/ready-jobs.js';
+import { endQuotaWaits, forgetReady, findNextPending, isAdmitted, updateReady } from './conditions/ready-jobs.js';
 import { takeRangeReads } from './conditions/repairs.js';
 import { isPool } from './queues/pool-queue.js';
 import { markResent, markStarted } from './repeats.js';
@@ -79,7 +79,10 @@ export function plan(state: AssignerState, now: number): Plan {
   resend(state, planned);
   const extended = reviewJobs(state, planned, now);
   const nodes = new NodeChooser(state, now);
+  endQuotaWaits(state, state.quotas.listOpen(now), now);
   assignParts(state, planned, nodes, extended, now);
+  // An open quota must not hide the time at which the next one opens.
+  state.quotas.listOpen(now);
   const assign = ({ job, part, live }: Located): void => addToPlan(state, planned, job, part, live, now);
   planned.drops.push(...state.outbox.takeStops());
   planSpeculativeAttempts(state, nodes, now, assign, () => isFull(state, planned));
@@ -90,8 +93,12 @@ export function plan(state: AssignerState, now: number): Plan {
 }
 
 /** Returns whether a plan has something to do after heartbeats. Most heartbeats only confirm what the leader knows. */
-export const needsPlan = ({ dirtyJobs, outbox, watched, nodes, ready }: AssignerState, now: number): boolean =>
-  dirtyJobs.hasDue(now) || outbox.needsPlan || watched.size > 0 || (nodes.rooms.hasChanges && !ready.isEmpty);
+export const needsPlan = ({ dirtyJobs, outbox, watched, nodes, ready, quotas }: AssignerState, now: number): boolean =>
+  dirtyJobs.hasDue(now) ||
+  quotas.nextOpeningAt <= now ||
+  outbox.needsPlan ||
+  watched.size > 0 ||
+  (nodes.rooms.hasChanges && !ready.isEmpty);
 
 /** A plan with this many assignment requests is full, because the service sends all of them without a pause. */
 const sendsMax = 500;
@@ -127,11 +134,12 @@ function assignParts(
 ): void {
   const cutJobs = new Set<TrackedJob>();
   const assignNext = (job: TrackedJob, node: TrackedNode, source: Source): boolean => {
-    if (isFull(state, planned)) return false;
+    if (isFull(state, planned) || !isAdmitted(state, job, now)) return false;
     const pending = job.extension ? job.extension.findPending(node.node) : findNextPending(job);
     if (pending === undefined) cutJobs.add(job);
     const part = pending ?? cutPart(state, job, countNextItems(state, job, node, source), planned, now);
     addToPlan(state, planned, job, part, startAttempt(state, job, part, { node, source }, now), now);
+    endQuotaWaits(state, job.quotas, now);
     return true;
   };
   planLoans(state, now, (job, node) => assignNext(job, node, 'loan'));
@@ -161,6 +169,11 @@ function fillSlots(
     const id = state.ready.peek(now);
     const job = id === undefined ? undefined : state.jobs.get(id);
     if (job === undefined) break;
+    if (!isAdmitted(state, job, now)) {
+      updateReady(state, job, now);
+      endQuotaWaits(state, job.quotas, now);
+      continue;
+    }
     updateWorkersPerSlot(state, job);
     const next = findNextPending(job);
     limitWideWait(job, next, now);
@@ -234,6 +247,7 @@ export function markSent(state: AssignerState, planned: Plan, now: number): void
 
 function planNextStep(state: AssignerState, job: TrackedJob, planned: Plan, now: number): void {
   if (job.reads.isReloading || job.advancing || job.storeErrors.isPaused(now)) return;
+  if (job.startAt > now && job.record.spec.cancelling === undefined) return;
   failLateJob(state, job, now);
   reviewFits(state, job, now);
   const next = decideNextStep(job);

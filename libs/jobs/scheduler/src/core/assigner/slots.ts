@@ -1,6 +1,7 @@
 import {
   type Place,
   countNeededSlots,
+  countUsedRetries,
   findPlace,
   fitsAnySlot,
   getHostSlots,
@@ -65,7 +66,7 @@ export function countAttemptSlots(job: TrackedJob, node: TrackedNode, part?: Tra
   const slots = countNeededSlots(options, node);
   if (part?.needsMemory !== true || slots >= all) return slots;
   const factor = Math.max(2, (all / slots) ** (1 / options.retries));
-  return Math.min(all, Math.round(slots * factor ** part.tries));
+  return Math.min(all, Math.round(slots * factor ** countUsedRetries(part)));
 }
 
 /** Returns the place that an attempt of the part takes. Without `part`, it is the next part that is cut. */

@@ -1,6 +1,7 @@
 import { type NodeAttempt, benignEndReasons, canHaveEffects, mayRunAgain, nameItem } from '@das/contracts';
 import { getBudgetMs } from './capacity/budget.js';
 import type { NodeChooser } from './capacity/choose-node.js';
+import { hasLimitedQuota } from './conditions/quotas.js';
 import { findNextPending, mayStartAttempt } from './conditions/ready-jobs.js';
 import { getCapacityStatus } from './conditions/room.js';
 import { canAssign } from './fit/admission.js';
@@ -83,8 +84,9 @@ function isStraggler(state: AssignerState, { job, part, node }: Located, itemMs:
 }
 
 /** Returns whether the user permits speculative attempts, or the sandbox of the node proves that the job has no effects outside of it. */
-function mayRunTwice({ record, extension }: TrackedJob, { node, isConfined }: TrackedNode): boolean {
-  if (extension?.describeNode(node).forbidsSpeculation) return false;
+function mayRunTwice(job: TrackedJob, { node, isConfined }: TrackedNode): boolean {
+  const { record, extension } = job;
+  if (extension?.describeNode(node).forbidsSpeculation || hasLimitedQuota(job)) return false;
   const { speculativeAttempts, gpus = 0, rate } = record.spec.options;
   const isWanted = speculativeAttempts ?? (gpus === 0 && rate === undefined);
   const mayHaveEffects = canHaveEffects(record.spec, isConfined);

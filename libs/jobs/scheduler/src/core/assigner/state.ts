@@ -10,6 +10,7 @@ import { EarlierTimes } from './tracker/earlier-times.js';
 import { FailureDetector } from './tracker/failure-detector.js';
 import { NodeRequests, NodeTable } from './tracker/node-table.js';
 import { PlanOutbox } from './tracker/outbox.js';
+import { QuotaTable } from './tracker/quota-table.js';
 import { StopConfirmations } from './tracker/stops.js';
 import { JobTable, TrackedJob } from './tracker/tracked-job.js';
 import type { ItemProgress, LiveAttempt } from './tracker/tracked-node.js';
@@ -31,7 +32,8 @@ export class AssignerState {
   readonly nodes = new NodeTable();
   readonly detector: FailureDetector;
   readonly nodeRequests = new NodeRequests();
-  readonly jobs = new JobTable();
+  readonly quotas = new QuotaTable();
+  readonly jobs = new JobTable(this.quotas);
   readonly dirtyJobs = new DirtyJobs();
   /** Jobs with a part that a node could run now, in the order in which they get slots. */
   readonly ready = new GroupedQueue<JobId>();
@@ -53,6 +55,11 @@ export class AssignerState {
     now: number,
   ) {
     this.detector = new FailureDetector(config.lostMs, now);
+  }
+
+  /** The time at which a plan is due even if no event arrives. */
+  get nextReviewAt(): number {
+    return Math.min(this.dirtyJobs.nextReviewAt, this.quotas.nextOpeningAt);
   }
 
   /** A job that needs a missing extension fails, because the rules of a sandboxed job could run its items twice. */

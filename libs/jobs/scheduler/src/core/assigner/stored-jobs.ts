@@ -1,11 +1,22 @@
-import type { Failure, JobState, NodeFit, OpenPart, JobCounts, JobRecord, ReplyOf, loadParts } from '@das/contracts';
+import {
+  type Failure,
+  type JobState,
+  type NodeFit,
+  type OpenPart,
+  type JobCounts,
+  type JobRecord,
+  type ReplyOf,
+  isAsleep,
+  type loadParts,
+} from '@das/contracts';
 import type { JobId } from '@das/kernel';
 import type { ReadCause } from './metric-events.js';
-import { setDeadline } from './conditions/deadlines.js';
+import { setTimes } from './conditions/deadlines.js';
+import { takeStoredQuotas } from './conditions/quotas.js';
 import { startRepair } from './conditions/repairs.js';
 import { restoreFits } from './fit/reports.js';
 import { createPart } from './next-step.js';
-import { addPart, removeJob, removePart } from './parts.js';
+import { addPart, addStartedPart, removeJob, removePart } from './parts.js';
 import { forEachInSteps } from './deferred.js';
 import type { AssignerState } from './state.js';
 import type { RangeRead } from './tracker/job-reads.js';
@@ -55,6 +66,28 @@ export function onStoreRejected(state: AssignerState, event: StoreRefusal, now: 
   state.dirtyJobs.add(id);
 }
 
+/** A new job that can run. */
+export interface JobCreated {
+  readonly record: JobRecord;
+  /** The items of the job, if they are small. */
+  readonly lines?: string | undefined;
+  /** Set if the job has a single part, which was assigned to a node when the job was created. */
+  readonly part?: OpenPart | undefined;
+}
+
+/** Adds a new job. All of its parts are known, so nothing must be loaded. */
+export function onJobCreated(state: AssignerState, { record, lines, part }: JobCreated, now: number): void {
+  const id = record.spec.job;
+  if (state.jobs.has(id) || awaitEarlierJob(state, record)) return;
+  const job = state.createJob(record, { committed: 0, failed: 0, open: 0 });
+  job.input.add({ from: 0, to: record.items, lines }, record.cut);
+  setTimes(job, now);
+  state.jobs.add(job);
+  takeStoredQuotas(state, job, record, now);
+  state.dirtyJobs.add(id);
+  if (part !== undefined) addStartedPart(state, job, part, now);
+}
+
 /** The store's reply to a request for the job. `parts` contains the open parts if the request asked for them. */
 export interface JobLoaded {
   readonly record: JobRecord;
@@ -69,7 +102,9 @@ export function onJobLoaded(state: AssignerState, event: JobLoaded, now: number)
   const id = record.spec.job;
   const known = state.jobs.get(id);
   if (record.finishedAt !== undefined) return removeJob(state, id, now);
-  if (known !== undefined && known.record.generation > record.generation) return;
+  if (isAsleep(record) && getRevision(record) >= getRevision(known?.record ?? record))
+    return removeJob(state, id, now, false);
+  if (known === undefined ? awaitEarlierJob(state, record) : known.record.generation > record.generation) return;
   if (known !== undefined && !known.reads.isReloading && known.record.generation === record.generation) {
     return refreshJob(state, known, event, now);
   }
@@ -83,6 +118,16 @@ export function onJobLoaded(state: AssignerState, event: JobLoaded, now: number)
   replaceWithStored(state, event, parts, now);
 }
 
+/**
+ * Returns true if the job before this one in the line of its tenant is unknown, because its announcement is late or lost. Both are then
+ * read again, so that they start in order. A leader that still loads its jobs starts none of that line anyway.
+ */
+function awaitEarlierJob({ jobs, outbox }: AssignerState, { follows, spec }: JobRecord): boolean {
+  if (follows === undefined || jobs.has(follows) || !jobs.allLoaded) return false;
+  outbox.loads.add(follows).add(spec.job);
+  return true;
+}
+
 /** Replaces the job with the stored version. A part that has changed during the read is then read again. */
 function replaceWithStored(state: AssignerState, event: JobLoaded, parts: readonly OpenPart[], now: number): void {
   const { record } = event;
@@ -92,7 +137,7 @@ function replaceWithStored(state: AssignerState, event: JobLoaded, parts: readon
   const job = state.createJob(record, event.counts, known);
   job.input.bytesPerItem = event.bytesPerItem;
   for (const { node, items } of event.fits ?? []) if (items !== undefined) job.results.shares.set(node, items);
-  setDeadline(job, now);
+  setTimes(job, now);
   if (known !== undefined) keepChangedOptions(known, job);
   // The reply is older than the items that an open job has received since.
   if (reloaded !== undefined && record.items < (known?.record.items ?? 0)) state.outbox.loads.add(id);
@@ -100,6 +145,7 @@ function replaceWithStored(state: AssignerState, event: JobLoaded, parts: readon
   else forEachInSteps(state, [...known.parts.values()], (part) => removePart(state, known, part));
   if (reloaded !== undefined) for (const kind of known?.parts.ensured ?? []) job.parts.ensured.add(kind);
   state.jobs.add(job);
+  takeStoredQuotas(state, job, record, now);
   state.dirtyJobs.add(id);
   forEachInSteps(state, parts, (part) => {
     addPart(state, job, part, now);
@@ -138,14 +184,15 @@ const getRevision = ({ spec }: JobRecord): number => spec.revision ?? 0;
 /** Takes the options of a record if a user has changed them. Replies can overtake each other, so a record can also have older options. */
 export function takeChangedOptions(job: TrackedJob, record: JobRecord, now: number): void {
   if (getRevision(record) <= getRevision(job.record)) return;
-  job.record = { ...job.record, spec: record.spec, ageMs: record.ageMs };
-  setDeadline(job, now);
+  job.record = { ...job.record, spec: record.spec, ageMs: record.ageMs, startsInMs: record.startsInMs };
+  setTimes(job, now);
 }
 
 /** Keeps the options of a job if its reloaded version was read before their last change. */
 function keepChangedOptions(before: TrackedJob, after: TrackedJob): void {
   if (getRevision(before.record) <= getRevision(after.record)) return;
   after.record = { ...after.record, spec: before.record.spec };
+  after.startAt = before.startAt;
   after.deadline = before.deadline;
 }
 
@@ -163,6 +210,7 @@ function refreshJob(
   now: number,
 ): void {
   takeChangedOptions(job, record, now);
+  takeStoredQuotas(state, job, record, now);
   job.results.refresh(counts);
   state.dirtyJobs.add(record.spec.job);
   if (record.cut > job.record.cut) readNewParts(state, job, record.cut, now);

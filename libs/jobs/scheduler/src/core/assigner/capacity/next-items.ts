@@ -1,5 +1,6 @@
 import { findPlace, getOpenInput } from '@das/contracts';
 import { canStopBetweenItems } from '../assignments.js';
+import { countQuotaItemsMax } from '../conditions/quotas.js';
 import { countUsableSlots } from '../conditions/usable-slots.js';
 import type { Source } from '../extension.js';
 import { type CutInput, calculatePartItems } from '../part-size.js';
@@ -32,7 +33,8 @@ export function countNextItems(
     itemsPerSlot,
     burst: describeBurst(state, job),
   };
-  return calculatePartItems(input, (source === 'extra' ? getExtraCutConfig : getGrownCutConfig)(state, job));
+  const config = (source === 'extra' ? getExtraCutConfig : getGrownCutConfig)(state, job);
+  return Math.min(calculatePartItems(input, config), countQuotaItemsMax(job));
 }
 
 /** A job that is not open has one burst at most, at its start. */

@@ -4,10 +4,12 @@ import { explainWaiting, createWaitingContext } from './waiting.js';
 
 /* Fails jobs that reach their deadline. The store records the age of a job, so a new leader continues with the same deadline. */
 
-/** Sets the deadline of a job that was just created, loaded or changed. */
-export function setDeadline(job: TrackedJob, now: number): void {
+/** Sets the start time and the deadline of a job that was just created, loaded or changed. */
+export function setTimes(job: TrackedJob, now: number): void {
   const { deadlineMs = Number.POSITIVE_INFINITY } = job.record.spec.options;
-  job.deadline = now + deadlineMs - (job.record.ageMs ?? 0);
+  const { startsInMs = 0, ageMs = 0 } = job.record;
+  job.startAt = now + startsInMs;
+  job.deadline = job.startAt + deadlineMs - ageMs;
 }
 
 /** Fails the job if its deadline has passed. If no part of the job runs, the message gives the reason, for example that the nodes are drained. */

@@ -1,5 +1,6 @@
-import { getOwner } from '@das/contracts';
+import { type JobSpec, findLine, getOwner } from '@das/contracts';
 import type { JobId } from '@das/kernel';
+import { findClosedQuota } from './quotas.js';
 import { getAttemptsMax, needsJobSlots, updateWorkersPerSlot } from './usable-slots.js';
 import { canAssign, toPlacementKey } from '../fit/admission.js';
 import { findNextFitReview } from '../fit/verdict.js';
@@ -7,6 +8,7 @@ import { isHalted, mustRetryFirst } from '../failed-items.js';
 import type { Unstarted } from '../queues/backlog.js';
 import { isPool } from '../queues/pool-queue.js';
 import type { AssignerState } from '../state.js';
+import type { TrackedQuota } from '../tracker/quota-table.js';
 import type { TrackedJob } from '../tracker/tracked-job.js';
 import { type LiveAttempt, countFree } from '../tracker/tracked-node.js';
 import type { TrackedPart } from '../tracker/job-parts.js';
@@ -16,47 +18,85 @@ export function updateReady(state: AssignerState, job: TrackedJob, now: number):
   const { spec } = job.record;
   job.pending.endCooldowns(now);
   updateWorkersPerSlot(state, job);
-  const isWaiting = hasWork(job, now);
+  const key = toPlacementKey(state, job, now);
+  const released = state.backlog.set(spec.job, describeUnstarted(job, key, now));
+  const isWaiting = waitForQuota(state, job, now);
   job.fits.waitingSince = isWaiting ? (job.fits.waitingSince ?? now) : undefined;
   job.extension?.observe({ kind: 'readyUpdated' }, now);
   state.dirtyJobs.settle(spec.job, findNextReview(state, job, now));
-  const { priority } = spec.options;
-  const { count, slots, extras } = job.attempts;
+  const { count } = job.attempts;
   if (isPool(spec)) state.pools.set(spec, count === 0 ? isWaiting : findDisplaced(state, job) !== undefined);
-  // An extra attempt counts like a slot, so a pool does not get its full share of the slots in addition.
-  const demand = { priority, running: slots + extras, isWaiting, order: job.order };
-  const key = toPlacementKey(state, job, now);
-  const released = state.backlog.set(spec.job, isWaiting ? describeUnstarted(job, key) : undefined);
-  if (state.backlog.held.has(spec.job)) {
+  const isHeld = state.backlog.held.has(spec.job);
+  if (isHeld && count === 0 && job.extension === undefined) {
     state.jobs.active.delete(spec.job);
     state.ready.delete(spec.job, now);
-  } else {
-    state.jobs.active.set(spec.job, job);
-    state.ready.set(spec.job, key, demand, now, () => findLevel(state, job, now));
-  }
+  } else compete(state, job, key, isWaiting && !isHeld, now);
   release(state, released, now);
 }
 
+function compete(state: AssignerState, job: TrackedJob, key: string, isWaiting: boolean, now: number): void {
+  const { spec } = job.record;
+  const { slots, extras } = job.attempts;
+  // An extra attempt counts like a slot, so a pool does not get its full share of the slots in addition.
+  const demand = { priority: spec.options.priority, running: slots + extras, isWaiting, order: job.order };
+  state.jobs.active.set(spec.job, job);
+  state.ready.set(spec.job, key, { ...demand, tenant: nameTenant(spec) }, now, () => findLevel(state, job, now));
+}
+
+const nameTenant = (spec: JobSpec): string | undefined =>
+  spec.options.tenant === undefined ? undefined : `${getOwner(spec)} ${spec.options.tenant}`;
+
+/** Lets a job wait for the quota that does not admit its next part, if there is one. Returns whether it only needs a slot. */
+function waitForQuota(state: AssignerState, job: TrackedJob, now: number): boolean {
+  const { spec } = job.record;
+  const isWaiting = hasWork(job, now);
+  const quota = isWaiting ? findClosedQuota(state, job, now) : undefined;
+  state.quotas.setWait(spec.job, state.backlog.held.has(spec.job) ? undefined : quota, nameTenant(spec));
+  return isWaiting && quota === undefined;
+}
+
+/** Lets one job compete for each of these quotas that admits an item. That is enough, because its start repeats this. */
+export function endQuotaWaits(state: AssignerState, quotas: readonly TrackedQuota[], now: number): void {
+  for (const quota of quotas)
+    for (let id = state.quotas.takeNext(quota, now); id !== undefined; id = state.quotas.takeNext(quota, now)) {
+      release(state, id, now);
+      if (state.ready.has(id)) break;
+    }
+}
+
+/** Returns whether neither a quota nor an earlier job keeps the next part of the job waiting. */
+export const isAdmitted = (state: AssignerState, job: TrackedJob, now: number): boolean =>
+  !state.backlog.held.has(job.record.spec.job) && findClosedQuota(state, job, now) === undefined;
+
 /** Returns undefined for a job that the backlog must not hold: it has started, or it has its own rules for getting a slot. */
-function describeUnstarted({ record, attempts, extension, order }: TrackedJob, key: string): Unstarted | undefined {
-  const { spec, cut } = record;
-  if (cut > 0 || attempts.count > 0 || extension !== undefined || isPool(spec)) return undefined;
-  const { priority } = spec.options;
-  return { kind: `${priority} ${getOwner(spec)} ${spec.workerKey ?? spec.code} ${key}`, priority, order };
+function describeUnstarted(job: TrackedJob, key: string, now: number): Unstarted | undefined {
+  const { record, attempts, extension, order, quotas } = job;
+  const { spec, cut, createdAt } = record;
+  const { priority, tenant } = spec.options;
+  const entry = { priority, order, createdAt, isSingle: tenant !== undefined };
+  if (findLine(spec) !== undefined) return keepsTurn(job, now) ? { ...entry, kind: quotas[0]!.name } : undefined;
+  if (cut > 0 || attempts.count > 0 || extension !== undefined || isPool(spec) || !hasWork(job, now)) return undefined;
+  const keys = quotas.map((quota) => quota.key).join('\n');
+  return { ...entry, kind: `${priority} ${getOwner(spec)} ${spec.workerKey ?? spec.code} ${key} ${keys}` };
+}
+
+/** A job keeps its turn in the line of its tenant until it ends. Later jobs pass it only while it is paused, delayed or waits for a retry. */
+function keepsTurn(job: TrackedJob, now: number): boolean {
+  if (job.startAt > now || job.record.spec.paused === true) return false;
+  const cooling = job.pending.nextCooling;
+  return cooling === undefined || cooling.pauses > 0 || job.attempts.count > 0 || hasWork(job, now);
 }
 
 /**
- * Lets a job from the backlog compete, so that the current plan can start it. A job with unchecked changes is left to its review, because it
- * may have to fail instead.
+ * Lets a job compete whose wait in the backlog or for a quota has ended, so that the current plan can start it. A job with unchecked changes
+ * is left to its review, because it may have to fail instead.
  */
 function release(state: AssignerState, id: JobId | undefined, now: number): void {
   const job = id === undefined ? undefined : state.jobs.get(id);
-  if (job === undefined) return;
-  const { job: name, options } = job.record.spec;
-  state.jobs.active.set(name, job);
-  if (state.dirtyJobs.changed.has(name) || job.deadline <= now) return state.dirtyJobs.add(name);
-  const demand = { priority: options.priority, running: 0, isWaiting: hasWork(job, now), order: job.order };
-  state.ready.set(name, toPlacementKey(state, job, now), demand, now, () => findLevel(state, job, now));
+  if (id === undefined || job === undefined) return;
+  state.jobs.active.set(id, job);
+  if (state.dirtyJobs.changed.has(id) || job.deadline <= now) return state.dirtyJobs.add(id);
+  updateReady(state, job, now);
 }
 
 export function forgetReady(state: AssignerState, id: JobId, now: number): void {
@@ -71,6 +111,8 @@ export function forgetReady(state: AssignerState, id: JobId, now: number): void 
  */
 function findNextReview(state: AssignerState, job: TrackedJob, now: number): number {
   const times = [
+    job.startAt,
+    job.pausedUntil,
     job.deadline,
     job.pending.nextCooling?.cooldownUntil,
     job.storeErrors.pausedUntil,
@@ -112,6 +154,7 @@ export const findNextPending = (job: TrackedJob): TrackedPart | undefined => job
 /** Returns whether the state of the job, its `concurrency` and its rate permit another attempt. */
 export function mayStartAttempt(job: TrackedJob, now: number): boolean {
   if (job.reads.isReloading || job.advancing || job.storeErrors.isPaused(now) || isHalted(job)) return false;
+  if (job.startAt > now || job.pausedUntil > now) return false;
   if (job.attempts.hasUnnumbered && needsJobSlots(job)) return false;
   return !job.stop.isWaiting && job.attempts.count < getAttemptsMax(job);
 }

@@ -1,5 +1,6 @@
 import { calculateStartGapMs, countNeededSlots } from '@das/contracts';
 import { isSelective, isSuitable } from '../fit/admission.js';
+import { findConcurrency } from './quotas.js';
 import { isExcluded } from '../tracker/fit-transitions.js';
 import { countJobSlots, countOfferedSlots, findWorkersMax, mayShareSlots } from '../slots.js';
 import type { AssignerState } from '../state.js';
@@ -11,7 +12,7 @@ import type { TrackedNode } from '../tracker/tracked-node.js';
  * of parts and rests and the estimate of the remaining time all use this number.
  */
 export const countUsableSlots = (state: AssignerState, job: TrackedJob): number =>
-  Math.min(countWorkers(state, job), getAttemptsMax(job));
+  Math.min(countWorkers(state, job), getAttemptsMax(job), findConcurrency(job));
 
 /** Sets how many workers of the job share a slot. The number follows the nodes that can run the job. */
 export function updateWorkersPerSlot(state: AssignerState, job: TrackedJob): void {

@@ -1,4 +1,12 @@
-import { type Waiting, calculateStartGapMs, explainPause, formatList, waitingJobsMax } from '@das/contracts';
+import {
+  type Waiting,
+  calculateStartGapMs,
+  countUsedRetries,
+  explainDelay,
+  explainPause,
+  formatList,
+  waitingJobsMax,
+} from '@das/contracts';
 import { formatDuration, type JobId } from '@das/kernel';
 import { explainLoanLimit } from './loans.js';
 import type { AssignerState } from '../state.js';
@@ -9,6 +17,7 @@ import { explainNoneSuitable } from '../fit/sentences.js';
 import { isHeld } from '../tracker/fit-transitions.js';
 import { awaitsNewNodes } from '../fit/verdict.js';
 import { type CapacityStatus, countHostRoom, getCapacityStatus, hasAllWorkers } from './room.js';
+import { explainQuota } from './quotas.js';
 import { canCut, hasWork, findNextPending } from './ready-jobs.js';
 import { getAttemptsMax } from './usable-slots.js';
 import { countAttemptSlots, countJobSlots, countOfferedSlots } from '../slots.js';
@@ -74,10 +83,14 @@ function findReason(state: AssignerState, job: TrackedJob, context: WaitingConte
   if (job.reads.isReloading || job.advancing || isHalted(job)) return undefined;
   const { record, attempts } = job;
   if (getAttemptsMax(job) === 0) return explainPause(record.spec.job);
+  if (job.startAt > now) return explainDelay(record.startAt ?? epochMs + job.startAt - now);
   const special = job.extension?.explainWaiting('job', now);
   if (special !== undefined) return special;
-  if (findNextPending(job) === undefined && !canCut(job)) return explainRetry(job, now, epochMs) ?? explainNoWork(job);
+  if ((findNextPending(job) === undefined && !canCut(job)) || job.pausedUntil > now)
+    return explainRetry(job, now, epochMs) ?? explainNoWork(job);
   if (attempts.count >= getAttemptsMax(job)) return explainLimit(job);
+  const quota = explainQuota(state, job, now, epochMs);
+  if (quota !== undefined) return quota;
   if (!hasNode(state, job, now)) return explainDrained(state, job) ?? explainPlacement(state, job, now, epochMs);
   const getRoom = (node: TrackedNode): CapacityStatus | undefined =>
     canAssign(job, node, now) ? getCapacityStatus(node, job, findNextPending(job)) : undefined;
@@ -164,7 +177,7 @@ function explainRetry({ pending, record }: TrackedJob, now: number, epochMs: num
   if (part === undefined || part.cooldownUntil <= now) return undefined;
   const pauseMs = part.cooldownUntil - now;
   const name = part.kind === 'map' ? `Item ${part.from + 1}` : part.kind;
-  const tries = part.kind === 'map' ? ` (try ${part.tries + 1} of ${record.spec.options.retries + 1})` : '';
+  const tries = part.kind === 'map' ? ` (try ${countUsedRetries(part) + 1} of ${record.spec.options.retries + 1})` : '';
   const pause = pauseMs < 60_000 ? `${Math.ceil(pauseMs / 1_000)} s` : formatDuration(pauseMs);
   const text = `${name} is tried again in ${pause}${tries}.`;
   return { code: 'retry', text, until: epochMs + pauseMs };

@@ -4,11 +4,14 @@ import { RankedQueue } from './ranked-queue.js';
 /** Number of unstarted jobs of one kind that compete for slots. A job of another kind waits for at most this many of them. */
 export const competingMax = 32;
 
-/** What the backlog must know about a job that waits for its first attempt. */
+/** What the backlog must know about a job that waits for its first attempt, or that keeps the later jobs of its tenant waiting. */
 export interface Unstarted {
   /** Jobs of the same kind differ only in their input, so they start in the order of their submission. */
   readonly kind: string;
+  /** Only the oldest job of the kind competes. That suffices for a tenant, whose jobs have one share together. */
+  readonly isSingle: boolean;
   readonly priority: number;
+  readonly createdAt: number;
   readonly order: number;
 }
 
@@ -41,10 +44,19 @@ export class Backlog {
     const line = this.#lines.get(entry.kind) ?? { competing: new Set(), held: new RankedQueue() };
     this.#lines.set(entry.kind, line);
     this.#jobs.set(job, entry);
-    if (line.competing.size < competingMax) return void line.competing.add(job);
-    line.held.set(job, entry.order, 0);
+    if (line.competing.size < (entry.isSingle ? 1 : competingMax)) return void line.competing.add(job);
+    const [first] = line.competing;
+    if (!entry.isSingle || this.#jobs.get(first!)!.createdAt <= entry.createdAt) return this.#hold(line, job);
+    line.competing.delete(first!);
+    line.competing.add(job);
+    this.#hold(line, first!);
+  }
+
+  #hold(line: Line, job: JobId): void {
+    const { createdAt, order, priority } = this.#jobs.get(job)!;
+    line.held.set(job, createdAt, order);
     this.#held.add(job);
-    this.priorities += entry.priority;
+    this.priorities += priority;
   }
 
   #delete(job: JobId): JobId | undefined {
@@ -55,7 +67,7 @@ export class Backlog {
     const released = line.competing.delete(job) ? line.held.peek() : undefined;
     const leaving = released ?? job;
     line.held.delete(leaving);
-    if (this.#held.delete(leaving)) this.priorities -= entry.priority;
+    if (this.#held.delete(leaving)) this.priorities -= (this.#jobs.get(leaving) ?? entry).priority;
     if (released !== undefined) line.competing.add(released);
     if (line.competing.size === 0) this.#lines.delete(entry.kind);
     return released;

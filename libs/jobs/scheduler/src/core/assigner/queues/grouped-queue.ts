@@ -1,5 +1,5 @@
-import { type Demand, FairQueue } from './fair-queue.js';
 import { RankedQueue } from './ranked-queue.js';
+import { type TenantDemand, TenantQueue } from './tenant-queue.js';
 
 /**
  * If the jobs of a group waited for an unavailable node, they can claim at most this slot time when the node returns (ms). Without this
@@ -7,8 +7,8 @@ import { RankedQueue } from './ranked-queue.js';
  */
 const behindMaxMs = 10_000;
 
-interface Group<T> {
-  readonly jobs: FairQueue<T>;
+interface Group<T extends string> {
+  readonly jobs: TenantQueue<T>;
   /** Difference between the level of the group and the virtual time of its queue (ms). {@link GroupedQueue} explains levels. */
   lead: number;
 }
@@ -21,7 +21,7 @@ interface Group<T> {
  * Groups are compared by their level: the virtual time of the group plus `lead`. Each node stores the level of the group that received its
  * last slot.
  */
-export class GroupedQueue<T> {
+export class GroupedQueue<T extends string> {
   readonly #groups = new Map<string, Group<T>>();
   readonly #keys = new Map<T, string>();
   /** The groups with a waiting job, in the order of their first jobs. */
@@ -48,13 +48,13 @@ export class GroupedQueue<T> {
   }
 
   /** Adds or updates a job. If this creates a group, `findLevel` returns the initial level of the group (see {@link GroupedQueue}). */
-  set(job: T, key: string, demand: Demand, now: number, findLevel: () => number): void {
+  set(job: T, key: string, demand: TenantDemand, now: number, findLevel: () => number): void {
     if (this.#keys.get(job) !== key) {
       this.delete(job, now);
       this.#keys.set(job, key);
     }
     let group = this.#groups.get(key);
-    if (group === undefined) this.#groups.set(key, (group = { jobs: new FairQueue(), lead: findLevel() }));
+    if (group === undefined) this.#groups.set(key, (group = { jobs: new TenantQueue(), lead: findLevel() }));
     group.jobs.set(job, demand, now);
     this.#sort(key, now);
   }
@@ -92,7 +92,7 @@ export class GroupedQueue<T> {
     if (key === undefined || group === undefined) return;
     this.#keys.delete(job);
     group.jobs.delete(job, now);
-    if (group.jobs.size === 0) this.#groups.delete(key);
+    if (group.jobs.isEmpty) this.#groups.delete(key);
     this.#sort(key, now);
   }
 

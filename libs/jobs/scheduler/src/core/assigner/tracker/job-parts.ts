@@ -9,6 +9,8 @@ export interface TrackedPart {
   readonly from: number;
   readonly to: number;
   readonly tries: number;
+  /** Number of the `tries` that have used no retry. */
+  readonly pauses: number;
   avoid: NodeId | undefined;
   /** The item was stopped for memory, so its retry gets more slots. */
   needsMemory: boolean;
@@ -50,6 +52,7 @@ export class JobParts extends Table<PartId, TrackedPart> {
       from: open.from,
       to: open.to,
       tries: open.tries,
+      pauses: open.pauses ?? 0,
       avoid: open.avoid,
       needsMemory: open.needsMemory === true,
       runsAlone: open.runsAlone === true,

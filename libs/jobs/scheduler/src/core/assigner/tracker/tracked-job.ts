@@ -10,6 +10,7 @@ import { JobParts, type TrackedPart } from './job-parts.js';
 import { JobProgress } from './job-progress.js';
 import { JobReads } from './job-reads.js';
 import { JobResults } from './job-results.js';
+import type { QuotaTable, TrackedQuota } from './quota-table.js';
 import { JobStop } from './stops.js';
 import { StoreErrors } from './store-errors.js';
 import { Table } from './table.js';
@@ -20,6 +21,11 @@ export class TrackedJob {
   order = 0;
   /** Time at which the job fails if it has not ended. Infinity if it has no deadline. */
   deadline = Number.POSITIVE_INFINITY;
+  /** The start time of a delayed job. */
+  startAt = Number.NEGATIVE_INFINITY;
+  /** End of the pause for which an item has asked. A job with a quota pauses that instead. */
+  pausedUntil = Number.NEGATIVE_INFINITY;
+  quotas: readonly TrackedQuota[] = [];
   /** End of the wait of a retry that needs more slots. */
   wideUntil: number | undefined;
   /** Number of workers for each slot that the `concurrency` of the job needs, at least 1. */
@@ -68,16 +74,24 @@ export class JobTable extends Table<JobId, TrackedJob> {
   allLoaded = false;
   #added = 0;
 
+  constructor(private readonly quotas: QuotaTable) {
+    super();
+  }
+
   /** Adds a job. If the job is already known, replaces it and keeps its position in the order of jobs. */
   add(job: TrackedJob): void {
     const { job: id, options } = job.record.spec;
-    job.order = this.get(id)?.order ?? this.#added++;
+    const before = this.get(id);
+    job.order = before?.order ?? this.#added++;
+    job.quotas = before?.quotas ?? this.quotas.join(job.record);
     this.rows.set(id, job);
     this.active.set(id, job);
     if (options.origin?.parent !== undefined) this.nested.set(id, job);
   }
 
   remove(id: JobId): void {
+    this.quotas.setWait(id, undefined);
+    this.quotas.leave(this.get(id)?.quotas ?? []);
     this.nested.delete(id);
     this.active.delete(id);
     this.rows.delete(id);

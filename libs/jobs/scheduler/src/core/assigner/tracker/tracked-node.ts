@@ -28,6 +28,8 @@ export interface LiveAttempt {
   place?: Place | undefined;
   /** The attempt of a pool runs in addition to those in the slots of its node (ADR 4). */
   isExtra: boolean;
+  /** What the attempt counts against the quotas of its job: the items that may run at once, and the starts. */
+  admitted?: { readonly running: number; readonly starts: number };
   /** See {@link JobAttempts}. */
   jobSlot?: number | undefined;
   readonly gpus: number;
