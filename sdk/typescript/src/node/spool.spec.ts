@@ -43,7 +43,8 @@ describe('the lines of a submission', () => {
     const submission = assembleSubmission({ name: 'n' }, { fields: {}, archive: new Blob(['zip']) }, spooled);
     expect(submission).toBeInstanceOf(FormWithInput);
     const { body, type } = await encodeForm(submission as FormWithInput);
-    const send = async (): Promise<Buffer<ArrayBuffer>> => Buffer.concat(await Array.fromAsync(body.stream()));
+    const send = async (): Promise<Buffer<ArrayBuffer>> =>
+      Buffer.concat(await Array.fromAsync(body.stream(), (chunk) => Buffer.from(chunk)));
     const first = await send();
     const second = await send().finally(() => spooled.close());
     expect(second.equals(first)).toBe(true);

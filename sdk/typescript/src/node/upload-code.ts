@@ -26,13 +26,13 @@ export async function readIntoBlob(chunks: Iterable<Uint8Array> | AsyncIterable<
   return new Blob(parts);
 }
 
-/** A body that is not in memory. It has only what `requestHttp` uses. `openAsBlob` of Node.js would need a file with a name. */
+/**
+ * A body that is not in memory. It has only what `requestHttp` uses, and a chunk is valid only until the next one is read.
+ * `openAsBlob` of Node.js would need a file with a name.
+ */
 export class StreamedBlob extends Blob {
   constructor(object: Pick<LocalObject, 'bytes' | 'read'>) {
     super([]);
-    async function* copyChunks(): AsyncGenerator<Uint8Array, void> {
-      for await (const chunk of object.read()) yield Buffer.from(chunk);
-    }
-    Object.defineProperties(this, { size: { value: object.bytes }, stream: { value: copyChunks } });
+    Object.defineProperties(this, { size: { value: object.bytes }, stream: { value: () => object.read() } });
   }
 }

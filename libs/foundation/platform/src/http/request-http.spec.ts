@@ -20,6 +20,16 @@ describe('requestHttp', () => {
     expect(await response.text()).toBe('grüß');
   });
 
+  it('writes each chunk of a blob before it reads the next, which may use the same buffer', async () => {
+    const url = await serve((request, response) => request.pipe(response));
+    const buffer = Buffer.alloc(3);
+    async function* reuseBuffer(): AsyncGenerator<Uint8Array, void> {
+      for (const letter of 'abc') yield buffer.fill(letter);
+    }
+    const body = Object.defineProperties(new Blob([]), { size: { value: 9 }, stream: { value: reuseBuffer } });
+    expect(await (await requestHttp(url, { method: 'POST', body })).text()).toBe('aaabbbccc');
+  });
+
   /** Expires the time limit of the client's connection. */
   const expire = (port?: number): unknown =>
     Object.values(globalAgent.sockets)

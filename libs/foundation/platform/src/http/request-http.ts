@@ -156,7 +156,17 @@ function send(url: string, options: EncodedOptions): Promise<IncomingMessage> {
       if (wasIdle) resolve(send(url, options));
       else reject(error);
     });
-    if (body instanceof Blob) pipeline(body.stream(), request, () => undefined);
+    if (body instanceof Blob) writeBlob(request, body).catch((error: Error) => request.destroy(error));
     else request.end(body);
   });
+}
+
+/** Reads a chunk only when the previous one is written. So a body from a file can reuse its buffer, and leaves no garbage. */
+async function writeBlob(request: ClientRequest, body: Blob): Promise<void> {
+  for await (const chunk of body.stream()) {
+    const error = await new Promise((resolve) => request.write(chunk, resolve));
+    // The request reports its own errors.
+    if (error) return;
+  }
+  request.end();
 }
