@@ -17,7 +17,7 @@ import {
   readProcessSettings,
 } from '@das/local-workspaces';
 import { endManifest } from '@das/file-service';
-import { type Decided, decideVariables, findJob, tidyJobs } from '@das/workspace-client';
+import { type Decided, decideVariables, findJob, searchJob, tidyJobs } from '@das/workspace-client';
 import { CliClient, hasHosts } from '../client/cli-client.js';
 import type { Context } from '../context.js';
 import { LateChangeError, checkLateChanges } from '../modes/late-changes.js';
@@ -237,10 +237,11 @@ class ManifestWriter {
     this.#kept.delete(manifest.key);
   }
 
-  /** If the cluster does not end the job in time, its manifest stays for the next `das`. A manifest has no job if Ctrl-C came before its key. */
+  /** If the cluster does not end the job in time, its manifest stays for the next `das`. */
   async #abandon(kept: Kept, connect: () => Promise<CliClient | undefined>): Promise<void> {
+    const client = await connect();
+    if (kept.job === undefined && client !== undefined) await succeeds(this.#bindSubmitted(kept, client));
     const { job, isSession } = kept;
-    const client = job === undefined ? undefined : await connect();
     if (job === undefined || client === undefined)
       return this.#release(kept, job === undefined || isSession ? 'remove' : 'keep');
     await abandonJob(client, job, cancelMs, { now: true, isOrphaned: true });
@@ -249,6 +250,13 @@ class ManifestWriter {
     if (view?.state === 'cancelled')
       this.context.note(`job ${job} has ended with its program; das retry ${job} continues it`);
     await this.#release(kept, view !== undefined && isJobEnded(view.state) ? 'end' : 'keep');
+  }
+
+  /** The program can have ended between its submission and the reply. Without its manifest, that job would fail with a wrong reason. */
+  async #bindSubmitted(kept: Kept, client: CliClient): Promise<void> {
+    const signal = AbortSignal.timeout(cancelMs / 2);
+    const view = await searchJob({ client, signal }, toWorkspaceId(kept.manifest.key));
+    if (view !== undefined) await this.#bind(kept, view.id);
   }
 
   /** The program reports outages itself, so this client has no notes. */

@@ -1,5 +1,12 @@
 /** What the submitter of a workspace job decides before and after it. Read series/join-series.ts first. */
-export { awaitAbandonedJob, findJob, hasKeptItems, stopAbandonedJobs, toEnding } from './series/abandoned-jobs.js';
+export {
+  awaitAbandonedJob,
+  findJob,
+  hasKeptItems,
+  searchJob,
+  stopAbandonedJobs,
+  toEnding,
+} from './series/abandoned-jobs.js';
 export type { FileChanges, FileNotes } from './series/file-notes.js';
 export { endLog } from './series/joblog-index.js';
 export { type Joined, joinSeries } from './series/join-series.js';

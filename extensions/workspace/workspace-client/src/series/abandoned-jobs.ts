@@ -94,6 +94,17 @@ export async function awaitAbandonedJob(own: OwnJobs, given: JobView): Promise<J
   return view;
 }
 
+/** Returns the job of a workspace, if it is among the newest jobs. @throws the errors of requests. */
+export async function searchJob(
+  { client, signal }: Omit<OwnJobs, 'manifests'>,
+  id: string,
+): Promise<JobView | undefined> {
+  const lists = [false, true].map((sample) =>
+    client.call(api.listJobs, { sample, limit: searchedJobsMax }, { signal }),
+  );
+  return (await Promise.all(lists)).flatMap(({ jobs }) => jobs).find(({ workspace }) => workspace === id);
+}
+
 /** Adds the ID of its job to a manifest, or deletes the manifest if its cluster has no such job. */
 async function bindManifest(
   { client, manifests, signal }: OwnJobs,
@@ -103,10 +114,7 @@ async function bindManifest(
   const { cluster, database, user } = await client.call(api.getJobDefaults, {}, { signal });
   if (cluster !== manifest.cluster || database !== manifest.database || user !== (manifest.user ?? user))
     return undefined;
-  const lists = [false, true].map((sample) =>
-    client.call(api.listJobs, { sample, limit: searchedJobsMax }, { signal }),
-  );
-  const view = (await Promise.all(lists)).flatMap(({ jobs }) => jobs).find(({ workspace }) => workspace === id);
+  const view = await searchJob({ client, signal }, id);
   await (view === undefined ? manifests.remove(id) : manifests.replace({ ...manifest, job: view.id }));
   return view;
 }
