@@ -28,8 +28,7 @@ export function addSubmitCommands(program: Command, bound: Bind): void {
     '--sample <n>': 'run only the first n items, as a sample that `das jobs` does not list',
   };
   const results = {
-    '--idempotency-key <key>':
-      'with --sandbox: the same command with the same key gets the same job, and starts no other',
+    '--idempotency-key <key>': 'the same command with the same key gets the same job, and starts no other',
     '--metadata <k=v>': ['value that describes the job, in the form of --param; can be repeated', collect],
   } as const;
   const run = addJobOptions(program.command('run [script] [arguments...]'), [

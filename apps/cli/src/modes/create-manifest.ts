@@ -53,7 +53,7 @@ export interface ManifestSource extends ClusterAccount {
 
 /** Describes a job and the environment of this process, under a new key. `included` comes from {@link expandIncludes}. @throws UsageError. */
 export async function createManifest(
-  { spec, program, joblog }: Draft,
+  { spec, program, joblog, key: idempotencyKey }: Draft,
   source: ManifestSource,
   included: readonly string[],
 ): Promise<WorkspaceManifest> {
@@ -93,7 +93,11 @@ export async function createManifest(
     timeZone: readTimeZone(variables),
     ...readProcessSettings(io.callerAttributes),
   };
-  const series = code.command?.once === true ? undefined : findSeries(manifest, earlier, joblog?.path);
+  // The repeat of an idempotency key gets the job of the first command, so it must not conflict with it.
+  const series =
+    code.command?.once === true || idempotencyKey !== undefined
+      ? undefined
+      : findSeries(manifest, earlier, joblog?.path);
   return { ...manifest, series, programs: listNeededPrograms(manifest) };
 }
 

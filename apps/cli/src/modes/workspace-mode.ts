@@ -138,6 +138,8 @@ export class WorkspaceMode implements JobMode {
       };
       const spec = { ...draft.spec, ...joined?.fields, origin, ownNodes, ...reach, hostPrograms };
       const job = await this.#send(client, { ...draft, spec }, { signal, onSent });
+      // An idempotency key can return an earlier job, which has its own manifest.
+      if (draft.key !== undefined && job.workspace !== id) return await this.#discard(id).then(() => job);
       const announcedHosts = listWantedHosts(job).filter((name) => !ownNodes.includes(name));
       const bound = { ...manifest, job: job.id, series: joined?.place };
       this.#serve({
@@ -152,10 +154,15 @@ export class WorkspaceMode implements JobMode {
       return job;
     } catch (thrown) {
       draft.close?.();
-      this.#release?.();
-      if (!isSent || !mayBeAccepted(thrown, signal)) await succeeds(this.#manifests.remove(id));
+      if (isSent && mayBeAccepted(thrown, signal)) this.#release?.();
+      else await this.#discard(id);
       throw thrown;
     }
+  }
+
+  async #discard(id: string): Promise<void> {
+    this.#release?.();
+    await succeeds(this.#manifests.remove(id));
   }
 
   /** The job runs already, so an error must not end the command. The next command continues this work. */
@@ -284,7 +291,8 @@ export class WorkspaceMode implements JobMode {
     const input = list === undefined ? watched : toFileInput(list, () => readPathItems(list));
     const all = {
       ...parts,
-      spec: { ...shared, ...program?.spec },
+      // The repeat of an idempotency key must come from the same folder.
+      spec: { ...shared, ...program?.spec, workspaceName: draft.key && this.source.io.cwd },
       code: sent?.code,
       input,
       headers: { ...this.headers, ...toTraceHeaders(this.source.io.env['TRACEPARENT'], this.note) },

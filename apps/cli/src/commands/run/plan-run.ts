@@ -6,7 +6,7 @@ import { checkSentFiles } from '@das/sent-files';
 import type { Translated } from '@das/gnu-options';
 import type { Context, GlobalOptions } from '../../context.js';
 import { parseJobOptions } from '../../core/options.js';
-import { parseParams, parseParamsFile } from '../../core/parse.js';
+import { UsageError, parseParams, parseParamsFile } from '../../core/parse.js';
 import { resolveFolders, resolveVenv } from '../../input/node-paths.js';
 import { readFileText } from '../../input/read-files.js';
 import { readRunLine } from '../../input/run-line/run-line.js';
@@ -65,12 +65,17 @@ export async function planRun({ options, io, note }: Context<RunFlags>, typed: r
     spec: { ...isolateItems(plan), ...plan.spec },
     words,
     items,
-    key: checkKey(options.idempotencyKey),
+    key: checkKey(options.idempotencyKey, plan),
   };
 }
 
-/** The cluster would remove the quotes around a key. */
-function checkKey(key: string | undefined): string | undefined {
+function checkKey(key: string | undefined, { spec, output }: JobPlan): string | undefined {
+  if (key !== undefined && (spec['resume'] === true || output.gnu.joblog !== undefined))
+    throw new UsageError('--idempotency-key cannot be used with --resume or --joblog, which continue in a new job', {
+      field: '--idempotency-key',
+      hint: 'omit the key, or run the failed items of its job with das retry',
+    });
+  // The cluster would remove the quotes around a key.
   if (key === undefined || (idempotencyKeyPattern.test(key) && !key.startsWith('"'))) return key;
   const expected = '1 to 255 visible ASCII characters, without spaces or a leading quote';
   throw createValueError(key, 'a key', '--idempotency-key', expected);

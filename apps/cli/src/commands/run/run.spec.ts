@@ -48,7 +48,7 @@ describe('--idempotency-key', () => {
 
   it.each([
     [['two words'], '1 to 255 visible ASCII characters'],
-    [['night-7', '--no-sandbox'], 'add --sandbox'],
+    [['night-7', '--resume'], 'das retry'],
   ])('is refused with %j', async (more, advice) =>
     expect(await stub.das([...words, ...more])).toMatchObject({ code: 2, err: expect.stringContaining(advice) }),
   );

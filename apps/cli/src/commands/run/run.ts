@@ -1,7 +1,6 @@
 import { ProblemError } from '@das/api-client';
 import { jobDefaults } from '@das/contracts';
 import { type Context, withOneClient, withoutFlags } from '../../context.js';
-import { UsageError } from '../../core/parse.js';
 import type { Upload } from '../../input/input.js';
 import { createOrigin } from '../../input/origin.js';
 import { type Program, isCommand } from '../../input/program.js';
@@ -31,11 +30,6 @@ export async function run(given: Context<RunFlags>, _: string, typed: readonly s
   const gnuOutput = await openGnuOutput(context, output);
   if (output.dryRun === true) return (await import('./dry-run.js')).printDryRun(context, plan, named, gnuOutput);
   const mode = await chooseMode(context, plan.mode, program.script);
-  if (plan.key !== undefined && mode.isWorkspaceJob)
-    throw new UsageError('--idempotency-key needs a job in a sandbox, because any other job belongs to one command', {
-      field: '--idempotency-key',
-      hint: 'add --sandbox, or use --resume to skip the items that have succeeded',
-    });
   const found = await mode.resolveProgram(words, program);
   const code = gnuOutput ? requireCommand(found) : found;
   const machines = (await mode.narrowMachines?.(plan.machines, code)) ?? plan.machines;
