@@ -28,17 +28,17 @@ export function parseDuration(text: string, field: string): number {
 }
 
 /** Parses `k=v` pairs. A value that is not valid JSON becomes a text. Numbers keep all their digits. @throws UsageError. */
-export function parseParams(pairs: readonly string[], flag = '--param'): Record<string, unknown> {
+export function parseParams(pairs: readonly string[]): Record<string, unknown> {
   const params: Record<string, unknown> = {};
   for (const pair of pairs) {
     const at = pair.indexOf('=');
-    if (at < 1) throw createValueError(pair, 'a parameter', flag, 'name=value, or @FILE');
+    if (at < 1) throw createValueError(pair, 'a parameter', '--param', 'name=value, or @FILE');
     params[pair.slice(0, at)] = parseTypedValue(pair.slice(at + 1));
   }
   return params;
 }
 
-/** Parses a file of parameters. @throws UsageError if the text is not a JSON object. */
+/** Parses a file of parameters, or the object of another flag. @throws UsageError if the text is not a JSON object. */
 export function parseParamsFile(text: string, file: string, flag = '--param'): Record<string, unknown> {
   const value = parseTypedValue(text);
   if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Record<string, unknown>;

@@ -28,9 +28,9 @@ export function addSubmitCommands(program: Command, bound: Bind): void {
     '--sample <n>': 'run only the first n items, as a sample that `das jobs` does not list',
   };
   const results = {
-    '--idempotency-key <key>': 'the same command with the same key gets the same job, and starts no other',
-    '--metadata <k=v>': ['value that describes the job, in the form of --param; can be repeated', collect],
-  } as const;
+    '--set idempotency-key=<key>': 'the same command with the same key gets the same job, and starts no other',
+    '--set metadata=<json>': 'small JSON object that describes the job, such as {"order":7}',
+  };
   const run = addJobOptions(program.command('run [script] [arguments...]'), [
     inputFlags,
     { common, input, results },

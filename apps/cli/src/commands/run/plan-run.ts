@@ -20,7 +20,7 @@ import { type ProgramFlags, type ProgramPlan, planProgram } from '../../plan/pro
 /** The job options that need files or variables of this machine. */
 interface SpecFlags extends VariableOptions, Pick<ModePlan, 'read' | 'write'> {
   readonly param?: readonly string[];
-  readonly metadata?: readonly string[];
+  readonly metadata?: string;
   readonly venv?: string;
 }
 
@@ -45,7 +45,7 @@ export interface RunPlan extends JobPlan {
   /** The script and its arguments, or the words of `--command --`. */
   readonly words: readonly string[];
   readonly items: ItemPlan;
-  /** `--idempotency-key`. */
+  /** `--set idempotency-key`. */
   readonly key: string | undefined;
 }
 
@@ -71,14 +71,17 @@ export async function planRun({ options, io, note }: Context<RunFlags>, typed: r
 
 function checkKey(key: string | undefined, { spec, output }: JobPlan): string | undefined {
   if (key !== undefined && (spec['resume'] === true || output.gnu.joblog !== undefined))
-    throw new UsageError('--idempotency-key cannot be used with --resume or --joblog, which continue in a new job', {
-      field: '--idempotency-key',
-      hint: 'omit the key, or run the failed items of its job with das retry',
-    });
+    throw new UsageError(
+      '--set idempotency-key cannot be used with --resume or --joblog, which continue in a new job',
+      {
+        field: '--set idempotency-key',
+        hint: 'omit the key, or run the failed items of its job with das retry',
+      },
+    );
   // The cluster would remove the quotes around a key.
   if (key === undefined || (idempotencyKeyPattern.test(key) && !key.startsWith('"'))) return key;
   const expected = '1 to 255 visible ASCII characters, without spaces or a leading quote';
-  throw createValueError(key, 'a key', '--idempotency-key', expected);
+  throw createValueError(key, 'a key', '--set idempotency-key', expected);
 }
 
 /** The items of a part share the copies of their files. In GNU parallel, an item gets a new copy of an input that another one has deleted. */
@@ -98,25 +101,21 @@ async function createSpec(flags: SpecFlags, io: Context['io']): Promise<SpecFiel
   return {
     ...parseJobOptions(flags),
     ...resolveFolders(flags, io),
-    params: await readParams(flags.param ?? [], io, '--param'),
-    metadata: flags.metadata && (await readParams(flags.metadata, io, '--metadata')),
+    params: await readParams(flags.param ?? [], io),
+    metadata: flags.metadata === undefined ? undefined : parseParamsFile(flags.metadata, 'the value', '--set metadata'),
     env: await readVariables(flags, io),
     venv: flags.venv === undefined ? undefined : await resolveVenv(flags.venv, io.cwd),
   };
 }
 
-/** Reads the values of `--param` or `--metadata`, which are `NAME=VALUE` or `@FILE`. Later values win. */
-async function readParams(
-  given: readonly string[],
-  { cwd, env }: Context['io'],
-  flag: string,
-): Promise<Record<string, unknown>> {
+/** Reads the values of `--param`, which are `NAME=VALUE` or `@FILE`. Later values win. */
+async function readParams(given: readonly string[], { cwd, env }: Context['io']): Promise<Record<string, unknown>> {
   const readFile = async (file: string) => {
-    await checkSentFiles([resolve(cwd, file)], env, flag);
-    return parseParamsFile(await readFileText(resolve(cwd, file), file, flag), file, flag);
+    await checkSentFiles([resolve(cwd, file)], env, '--param');
+    return parseParamsFile(await readFileText(resolve(cwd, file), file, '--param'), file);
   };
   let params = {};
   for (const one of given)
-    params = { ...params, ...(one.startsWith('@') ? await readFile(one.slice(1)) : parseParams([one], flag)) };
+    params = { ...params, ...(one.startsWith('@') ? await readFile(one.slice(1)) : parseParams([one])) };
   return params;
 }

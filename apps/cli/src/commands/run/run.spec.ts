@@ -31,24 +31,25 @@ it.each([
 it('suggests --read for an included file outside of the folder', async () =>
   expect((await stub.das(['run', 'job.py', '--include', '/srv/a'])).err).toContain('--read /srv/a'));
 
-describe('--idempotency-key', () => {
-  const words = ['run', 'job.py', '--range', '0:3', '--idempotency-key'];
+describe('--set idempotency-key', () => {
+  const words = ['run', 'job.py', '--range', '0:3', '--set'];
 
-  it('is the key of the submission, which also has --metadata', async () => {
+  it('is the key of the submission, which also has the metadata', async () => {
     const keys: unknown[] = [];
     const accept = stub.routes['POST /v1/jobs']!;
     stub.routes['POST /v1/jobs'] = (request, response) => {
       keys.push(request.headers['idempotency-key']);
       accept(request, response);
     };
-    await stub.das([...words, 'night-7', '--metadata', 'order=7', '--metadata', 'user=ada']);
+    await stub.das([...words, 'idempotency-key=night-7', '--set', 'metadata={"order":7,"user":"ada"}']);
     expect(keys).toEqual(['night-7']);
     expect(stub.uploads[0]).toContain('"metadata":{"order":7,"user":"ada"}');
   });
 
   it.each([
-    [['two words'], '1 to 255 visible ASCII characters'],
-    [['night-7', '--resume'], 'das retry'],
+    [['idempotency-key=two words'], '1 to 255 visible ASCII characters'],
+    [['idempotency-key=night-7', '--resume'], 'das retry'],
+    [['metadata=7'], 'not a JSON object'],
   ])('is refused with %j', async (more, advice) =>
     expect(await stub.das([...words, ...more])).toMatchObject({ code: 2, err: expect.stringContaining(advice) }),
   );
