@@ -3,6 +3,8 @@ import { getOptionName, optionFields } from '../../libs/foundation/contracts/dis
 
 /** Calls are Python, and are never reduced. */
 const needsOfOthers = new Set(['command', 'lines', 'reduce', 'steps']);
+/** Only `Cluster.map` has batches, so it declares their keyword itself. */
+const ofMap = 'batchSize';
 /** The client decides these options itself, because they concern the job as a whole, or its results as JSON. */
 const withoutKeyword = new Set(
   'python outputFiles shareWorkers strictJson resume tolerate halt deadlineMs delayMs startAt'.split(' '),
@@ -126,7 +128,9 @@ const formatEntry = ({ name, text }) =>
 
 /** Returns the text of the module `das_node._client.jobs.keywords`. */
 export function formatPythonKeywords() {
-  const fields = optionFields.filter(({ path, needs }) => !withoutKeyword.has(path) && !needsOfOthers.has(needs));
+  const fields = optionFields.filter(
+    ({ path, needs }) => path !== ofMap && !withoutKeyword.has(path) && !needsOfOthers.has(needs),
+  );
   const ofJobs = fields.map(toKeyword);
   const shared = [...ownKeywords, ...ofJobs.filter(({ name }) => !parameters.has(name))];
   return `"""Do not edit: \`node tools/generate-docs.mjs\` generates this module from the schema of job options."""

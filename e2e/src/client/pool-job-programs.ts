@@ -13,6 +13,8 @@ export function check(n) {
   if (n % 4 === 3) throw new RangeError('cannot reach ' + process.env.DATABASE_URL);
   return n === 0 ? { $error: { item: 0, message: 'only data' } } : n;
 }
+export const echoAll = (values) => values.map((value) => (value === 'bad' ? new RangeError('bad row') : [value, values.length]));
+export const ignoreAll = () => {};
 export const getTraceId = () => trace.getActiveSpan()?.spanContext().traceId;`;
 
 const head = `
@@ -109,6 +111,18 @@ const [{ reason }] = await collect(job.settled());
 const stacks = [reason.cause.stack, await built.run('fail', 0).catch(({ stack }) => stack)];
 print({ status, stacks, lines: lines.map(({ text, job: id, item }) => [JSON.parse(text).pad.length, id === job.id, item]) });`;
 
+const batches = `${head}
+const job = await pool.submit('echoAll', [...rich, 'bad'], { batchSize: 3, tolerate: 1 });
+const outcomes = (await collect(job.settled())).map((one) => (one.status === 'fulfilled' ? one.value : one.reason.cause.name));
+deepStrictEqual(outcomes, [...rich.map((value, at) => [value, at < 6 ? 3 : 2]), 'RangeError']);
+deepStrictEqual(await run(pool.submit('ignoreAll', [1, 2], { batchSize: 2 })), [undefined, undefined]);
+async function* trickle() { for (let n = 0; n < 7; n++) yield await new Promise((end) => setTimeout(end, 100, n)); }
+const measure = (items) => items.map(() => items.length);
+print({
+  streamed: await collect(das.map(measure, trickle(), { batchSize: 3, readAhead: 1 })),
+  refused: await explain(collect(pool.map('echoAll', [1], { batchSize: 2 }))),
+});`;
+
 export const poolJobProject = {
   'dist/built.js': `export function fail(n) { if (n > 0) console.log(JSON.stringify({ pad: 'x'.repeat(25_000) })); throw new Error('no'); }
 //# sourceMappingURL=built.js.map`,
@@ -132,4 +146,5 @@ export const poolJobProject = {
   'failures.js': failures,
   'refusals.js': refusals,
   'traces.js': traces,
+  'batches.js': batches,
 };

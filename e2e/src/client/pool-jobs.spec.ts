@@ -66,6 +66,13 @@ describe('`Pool.submit`', () => {
     expect(await run('diagnostics.js')).toEqual({ status: 'up', stacks: [stack, stack], lines: [[25_000, true, 0]] });
   });
 
+  it('passes batches of any values, and `das.map` waits until a batch is full', async () => {
+    expect(await run('batches.js')).toEqual({
+      streamed: [3, 3, 3, 3, 3, 3, 1],
+      refused: expect.stringMatching(/^TypeError: .*no option batchSize.*Use submit/),
+    });
+  });
+
   it('runs each job in the trace of its own caller', async () => {
     expect(await run('traces.js')).toEqual([true, true]);
   });

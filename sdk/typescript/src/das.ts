@@ -8,6 +8,9 @@ import { type Launch, type StartedJob, abandonIfAborted, isText } from './launch
 import { type AnyFunction, FunctionPool, Pool } from './pool/pool.js';
 import { checkKey, freeLines } from './submission.js';
 import type {
+  BatchCode,
+  BatchOption,
+  Items,
   JsonCode,
   MapOptions,
   Params,
@@ -15,8 +18,11 @@ import type {
   Received,
   SettledItem,
   SubmitOptions,
+  Unbatched,
   WaitOptions,
 } from './types.js';
+
+type AnyCode = Launch['code'];
 
 /** A client of a cluster, which `connect` returns. If a node fails, all calls continue on another one. */
 export class Das {
@@ -51,12 +57,19 @@ export class Das {
    * @example for await (const square of das.map((n) => n * n, [1, 2, 3])) console.log(square);
    * @throws ItemError at the first failed item; the errors of {@link mapSettled}.
    */
-  async *map<Item, Result = unknown, P extends object = Params>(
+  map<Item, Result = unknown, P extends object = Params>(
     code: JsonCode<Item, Result, P>,
-    items: Iterable<Item> | AsyncIterable<Item>,
-    options: MapOptions<P> = {},
-  ): AsyncGenerator<Received<Result>, void> {
-    for await (const outcome of this.mapSettled<Item, Result, P>(code, items, options)) {
+    items: Items<Item>,
+    options?: Unbatched<MapOptions<P>>,
+  ): AsyncGenerator<Received<Result>, void>;
+  /** Like the other form, but the code gets arrays of items. */
+  map<Item, Result = void, P extends object = Params>(
+    code: BatchCode<Item, Result, P>,
+    items: Items<Item>,
+    options: MapOptions<P> & BatchOption,
+  ): AsyncGenerator<Received<Result>, void>;
+  async *map(code: AnyCode, items: Items<unknown>, options: MapOptions<unknown> = {}): AsyncGenerator<unknown, void> {
+    for await (const outcome of mapItems(this.#connection, code, items, options)) {
       if (outcome.status === 'rejected') throw outcome.reason;
       yield outcome.value;
     }
@@ -68,9 +81,20 @@ export class Das {
    */
   mapSettled<Item, Result = unknown, P extends object = Params>(
     code: JsonCode<Item, Result, P>,
-    items: Iterable<Item> | AsyncIterable<Item>,
-    options: MapOptions<P> = {},
-  ): AsyncGenerator<SettledItem<Item, Received<Result>>, void> {
+    items: Items<Item>,
+    options?: Unbatched<MapOptions<P>>,
+  ): AsyncGenerator<SettledItem<Item, Received<Result>>, void>;
+  /** Like the other form, but the code gets arrays of items. */
+  mapSettled<Item, Result = void, P extends object = Params>(
+    code: BatchCode<Item, Result, P>,
+    items: Items<Item>,
+    options: MapOptions<P> & BatchOption,
+  ): AsyncGenerator<SettledItem<Item, Received<Result>>, void>;
+  mapSettled(
+    code: AnyCode,
+    items: Items<unknown>,
+    options: MapOptions<unknown> = {},
+  ): AsyncGenerator<SettledItem<unknown, unknown>, void> {
     return mapItems(this.#connection, code, items, options);
   }
 
@@ -81,7 +105,18 @@ export class Das {
    */
   run<Item, Result = unknown, P extends object = Params>(
     code: JsonCode<Item, Result, P>,
-    items?: Iterable<Item> | AsyncIterable<Item>,
+    items?: Items<Item>,
+    options?: Unbatched<SubmitOptions<P> & WaitOptions>,
+  ): Promise<Received<Result>[]>;
+  /** Like the other form, but the code gets arrays of items. */
+  run<Item, Result = void, P extends object = Params>(
+    code: BatchCode<Item, Result, P>,
+    items: Items<Item> | undefined,
+    options: SubmitOptions<P> & WaitOptions & BatchOption,
+  ): Promise<Received<Result>[]>;
+  run(
+    code: AnyCode,
+    items?: Items<unknown>,
     {
       onProgress,
       onLog,
@@ -89,13 +124,13 @@ export class Das {
       idempotencyKey: key,
       retries = 0,
       ...others
-    }: SubmitOptions<P> & WaitOptions = {},
-  ): Promise<Received<Result>[]> {
+    }: SubmitOptions<unknown> & WaitOptions = {},
+  ): Promise<unknown[]> {
     return this.#connection.run(given, async ({ signal }) => {
       const options = { ...others, retries };
       const lifetime = key === undefined ? 'attached' : 'detached';
       const started = await this.#start({ code, options, key, lifetime, isQuiet: onLog !== undefined }, items, signal);
-      const job = this.#connection.openJob<Received<Result>>(started.id, started.facts);
+      const job = this.#connection.openJob(started.id, started.facts);
       try {
         return await Array.fromAsync(job.results({ onProgress, onLog, signal }));
       } catch (thrown) {
@@ -114,12 +149,23 @@ export class Das {
    */
   submit<Item, Result = unknown, P extends object = Params>(
     code: JsonCode<Item, Result, P>,
-    items?: Iterable<Item> | AsyncIterable<Item>,
-    { signal, idempotencyKey: key, ...options }: SubmitOptions<P> = {},
-  ): Promise<Job<Received<Result>>> {
+    items?: Items<Item>,
+    options?: Unbatched<SubmitOptions<P>>,
+  ): Promise<Job<Received<Result>>>;
+  /** Like the other form, but the code gets arrays of items. */
+  submit<Item, Result = void, P extends object = Params>(
+    code: BatchCode<Item, Result, P>,
+    items: Items<Item> | undefined,
+    options: SubmitOptions<P> & BatchOption,
+  ): Promise<Job<Received<Result>>>;
+  submit(
+    code: AnyCode,
+    items?: Items<unknown>,
+    { signal, idempotencyKey: key, ...options }: SubmitOptions<unknown> = {},
+  ): Promise<Job> {
     return this.#connection.run(signal, async (stop) => {
       const started = await this.#start({ code, options, key, lifetime: 'detached' }, items, stop.signal);
-      return this.#connection.openJob<Received<Result>>(started.id, started.facts, started.launch);
+      return this.#connection.openJob(started.id, started.facts, started.launch);
     });
   }
 

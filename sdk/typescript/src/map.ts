@@ -6,19 +6,19 @@ import { toSettled } from './cluster-job.js';
 import { checkJsonOptions } from './items.js';
 import type { Launch, StartedJob } from './launcher.js';
 import { type Entry, ReadAhead, toReadAheadOptions } from './read-ahead.js';
-import type { Code, MapOptions, SettledItem } from './types.js';
+import type { MapOptions, SettledItem } from './types.js';
 
 /** The cluster seals the job after `idleMs` without items, and cancels it after `leaseMs` without a request. */
 export const openInput = { idleMs: 300_000, leaseMs: 30_000 };
 
 /** Yields the outcome of each item. Three tasks share a {@link ReadAhead}: one reads the input, one runs jobs, and the caller consumes. */
-export async function* mapItems<Item, Result, P>(
+export async function* mapItems<Item, Result>(
   connection: Connection,
-  code: Code<Item, unknown, P>,
+  code: Launch['code'],
   items: Iterable<Item> | AsyncIterable<Item>,
-  { ordered, readAhead, signal, ...options }: MapOptions<P>,
+  { ordered, readAhead, signal, ...options }: MapOptions<unknown>,
 ): AsyncGenerator<SettledItem<Item, Result>, void> {
-  const windowOptions = toReadAheadOptions({ ordered, readAhead });
+  const windowOptions = { ...toReadAheadOptions({ ordered, readAhead }), batchSize: options.batchSize };
   checkJsonOptions(options);
   const launch: Launch = {
     code,

@@ -11,6 +11,7 @@ const defaultReadAhead = 10_000;
 interface ReadAheadOptions {
   readonly ordered: boolean;
   readonly readAhead: number;
+  readonly batchSize?: number | undefined;
 }
 
 /** Adds the defaults. @throws RangeError. */
@@ -95,6 +96,8 @@ export class ReadAhead<Item, Result> {
 
   #hasRoom(): boolean {
     const { read, consumed, chars } = this.#counts;
+    // The cluster waits until a batch is full.
+    if (read - consumed < (this.options.batchSize ?? 0)) return true;
     return read - consumed < this.options.readAhead && chars < charsMax && this.runner?.hasRoom() !== false;
   }
 

@@ -134,6 +134,33 @@ export interface PoolSubmitOptions extends KeyOption, Pick<JobOptions, PoolJobOp
   readonly signal?: AbortSignal | undefined;
 }
 
+/** The option with which a function gets several items in one call. */
+export interface BatchOption {
+  /**
+   * The function gets an array of up to this many items, and returns an array of the same length, or nothing. An element that is an
+   * `Error` fails its item. A thrown error fails the batch, whose items are tried again, one by one, only with an explicit `retries`.
+   */
+  readonly batchSize: number;
+}
+
+/** The options of a call whose function gets single items. */
+export type Unbatched<Options> = Omit<Options, 'batchSize'>;
+
+/** The item of a function that takes an array of items. */
+export type BatchItem<Batch> = Batch extends readonly (infer Item)[] ? Item : never;
+
+/** The result of one item, for a function that returns this for a batch. */
+export type BatchResult<Returned> = Returned extends readonly (infer Element)[] ? Exclude<Element, Error> : undefined;
+
+/** {@link JsonCode} for a job with `batchSize`. */
+export type BatchCode<Item, Result, P = Params> = Code<Item[], readonly (Result | Error)[] | void, P> &
+  RequireJson<Item> &
+  RequireJson<Received<Result>> &
+  RequireJson<P>;
+
+/** The items of a job. */
+export type Items<Item> = Iterable<Item> | AsyncIterable<Item>;
+
 /** The options of starting a pool. */
 export interface StartOptions {
   /** Maximum time to wait for the worker (ms, default: 30,000). The start then continues in the background. */

@@ -35,3 +35,11 @@ it.each([
   take(window, '{"item":0,"value":0}');
   expect(window.hasRoom).toBe(true);
 });
+
+it('has room for a full batch, however large its items are', () => {
+  const window = new ResultWindow('json', 2);
+  window.add('x'.repeat(9e6));
+  expect(window.hasRoom).toBe(true);
+  window.add('1');
+  expect(window.hasRoom).toBe(false);
+});

@@ -35,9 +35,14 @@ export class ResultWindow {
   #printed = 0;
   #chars = 0;
 
-  constructor(private readonly form: ResultForm) {}
+  constructor(
+    private readonly form: ResultForm,
+    private readonly batchSize = 1,
+  ) {}
 
   get hasRoom(): boolean {
+    // The cluster waits until a batch is full.
+    if (this.#items.size < this.batchSize) return true;
     return this.#items.size < itemsMax && this.#chars < charsMax;
   }
 

@@ -29,3 +29,15 @@ it.each([{ halt: 'now' }, { resume: true }, { sample: 3 }])('an open job refuses
   const kind = { language: 'python', functions: { map: true }, input: { kind: 'blocks', open: {} } } as JobSpec;
   expect(() => checkOptions(option as Submission, kind)).toThrow('open job');
 });
+
+it.each<[Partial<Submission>, object, string]>([
+  [{}, { language: 'command' }, 'applies only to Python and JavaScript scripts that define map'],
+  [{}, { functions: { map: false } }, 'scripts that define map'],
+  [{}, { input: { kind: 'blocks', files: true } }, 'uploaded files'],
+  [{ outputFiles: true }, {}, 'output file'],
+  [{ itemsPerPart: 15 }, {}, 'cannot be divided into batches of 10'],
+  [{ itemsPerPart: 20, itemsPerSlot: 3 }, {}, 'cannot provide 30 items'],
+])('refuses batches with %j for %j', (options, change, reason) => {
+  const kind = { language: 'python', functions: { map: true }, input: { kind: 'blocks' }, ...change } as JobSpec;
+  expect(() => checkOptions({ batchSize: 10, ...options } as Submission, kind)).toThrow(reason);
+});

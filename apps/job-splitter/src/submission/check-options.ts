@@ -3,6 +3,7 @@ import {
   type OptionNeed,
   type Submission,
   Fault,
+  countRunningItems,
   formatOptions,
   getOpenInput,
   jobDefaults,
@@ -35,6 +36,7 @@ export function checkOptions(submission: Submission, { language, functions, inpu
     reduce: functions.reduce,
     steps: !functions.map || functions.reduce || functions.gather,
     script: !hasTrait(language, 'runsCommand'),
+    mapFunction: functions.map && !isCommand,
     python: hasTrait(language, 'usesPythonPackages'),
     command: isCommand,
     lines: isCommand && !(input.kind === 'blocks' && input.files === true),
@@ -51,6 +53,7 @@ export function checkOptions(submission: Submission, { language, functions, inpu
       hint: `submit the job without this option${isResubmission ? resubmissionHint : ''}`,
     });
   }
+  checkBatches(submission, input);
   checkItemsPerSlot(submission);
   if (getOpenInput({ input }) !== undefined) checkOpenJob(submission);
 }
@@ -72,12 +75,39 @@ function checkOpenJob(submission: Submission): void {
 }
 
 /** @throws Fault REQUEST_INVALID if the other options do not let a worker run several items at once. */
-function checkItemsPerSlot({ itemsPerSlot = 1, itemsPerPart }: Submission): void {
-  if (itemsPerPart === undefined || itemsPerPart >= itemsPerSlot) return;
-  const reason = `a slot runs one part at a time, so parts of ${itemsPerPart} cannot provide ${itemsPerSlot} items at once`;
+function checkItemsPerSlot(submission: Submission): void {
+  const { itemsPerPart } = submission;
+  const running = countRunningItems(submission);
+  if (itemsPerPart === undefined || itemsPerPart >= running) return;
+  const reason = `a slot runs one part at a time, so parts of ${itemsPerPart} cannot provide ${running} items at once`;
   throw createFieldFault('itemsPerSlot', reason, {
-    hint: `use --set items-per-part=${itemsPerSlot} or more`,
+    hint: `use --set items-per-part=${running} or more`,
   });
+}
+
+/** @throws Fault REQUEST_INVALID if the input or the other options do not permit batches. */
+function checkBatches({ batchSize, itemsPerPart, outputFiles }: Submission, input: JobKind['input']): void {
+  if (batchSize === undefined) return;
+  if (input.kind === 'blocks' && input.files === true)
+    throw createFieldFault(
+      'batchSize',
+      'a worker gets uploaded files one after the other, so they cannot form a batch',
+      {
+        hint: 'submit the job without this option, or pass the paths of the files as items',
+      },
+    );
+  if (outputFiles === true)
+    throw createFieldFault('batchSize', 'each output file belongs to one item, but a batch has several', {
+      hint: 'submit the job without this option, or write the files to a folder that --write names',
+    });
+  if (itemsPerPart !== undefined && itemsPerPart % batchSize !== 0)
+    throw createFieldFault(
+      'itemsPerPart',
+      `parts of ${itemsPerPart} items cannot be divided into batches of ${batchSize}`,
+      {
+        hint: `omit this option, or use a multiple of ${batchSize}`,
+      },
+    );
 }
 
 /** Checks that the options for tables can take effect. @throws Fault REQUEST_INVALID. */

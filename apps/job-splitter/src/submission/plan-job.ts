@@ -49,6 +49,8 @@ export function planJob(
     ...jobDefaults,
     ...(functions.reduce && { buckets }),
     ...(command?.once === true && { retries: 0 }),
+    // A failed batch may have had some of its effects.
+    ...(submission.batchSize !== undefined && { retries: 0 }),
     ...(getOpenInput({ input }) && { tolerate: '100%' }),
   };
   return { functions, input, options: completeOptions(submission, defaults) };

@@ -35,7 +35,7 @@ describe('the worker key', () => {
   it('changes with each option, except those that travel with a part or concern only the leader', () => {
     const names = [...Object.keys(storedOptionsSchema.shape), 'aFutureOption'];
     expect(listShared(names, (name) => changeOptions({ [name]: 'changed' }))).toEqual(
-      toWords(`name origin keep sample reuse resume context metadata objects buckets retries retryDelayMs tolerate halt timeoutMs
+      toWords(`name origin batchSize keep sample reuse resume context metadata objects buckets retries retryDelayMs tolerate halt timeoutMs
         deadlineMs placement hosts priority concurrency rate speculativeAttempts itemsPerPart callerContext`),
     );
   });

@@ -27,6 +27,7 @@ export * from './values/hosts.js';
 export * from './values/part-filter.js';
 export * from './values/placement.js';
 export * from './values/places.js';
+export * from './values/batches.js';
 export * from './api/permitted-limits.js';
 export * from './values/output/command-outcome.js';
 export * from './values/output/frames.js';

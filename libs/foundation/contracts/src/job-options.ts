@@ -125,6 +125,15 @@ export const jobOptionsSchema = z.strictObject({
     fallback: 'each job starts its own workers',
     needs: 'script',
   }),
+  batchSize: defineOption(z.int().min(1).max(limits.batchedItemsMax), {
+    traits: ['needsLeader', 'ofPoolJob'],
+    flag: '--set batch-size',
+    unit: 'count',
+    group: 'code',
+    help: 'call map with an array of up to this number of items; it returns an array of the same length, or nothing',
+    fallback: 'one item, without an array',
+    needs: 'mapFunction',
+  }),
   resume: defineOption(z.boolean(), {
     traits: [],
     flag: '--resume',
@@ -140,7 +149,7 @@ export const jobOptionsSchema = z.strictObject({
     unit: 'count',
     group: 'failures',
     help: 'number of retries of an item after an error, a crash or a timeout',
-    fallback: `${jobDefaults.retries}; none for a command outside a sandbox`,
+    fallback: `${jobDefaults.retries}; none for batches, and for a command outside a sandbox`,
     needs: 'repeatable',
   }),
   retryDelayMs: defineOption(z.int().min(0).max(limits.retryDelayMsMax), {

@@ -69,7 +69,7 @@ function listChain(thrown, depth = 0) {
 }
 
 /** Returns whether a value is an error. Unlike `instanceof`, it also recognizes errors that were created in another context of V8. */
-const isError = (value) => Object.prototype.toString.call(value) === '[object Error]';
+export const isError = (value) => Object.prototype.toString.call(value) === '[object Error]';
 
 function nameOf(thrown) {
   const made = thrown.constructor?.name;

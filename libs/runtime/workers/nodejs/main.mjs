@@ -1,6 +1,7 @@
 /** The worker's main loop. It waits for a script, and then runs parts with that script until the executor stops the worker. */
 import { accessSync } from 'node:fs';
 import { setPackageFolder } from './addons.mjs';
+import { mapBatches } from './batches.mjs';
 import { Channel, Closed, messages } from './channel.mjs';
 import { cleanUp } from './clean-up.mjs';
 import { SavedContext } from './contexts.mjs';
@@ -135,6 +136,7 @@ class NodeWorker {
   async #map(head) {
     let stopFlushing;
     try {
+      if (head.batchSize !== undefined) return await mapBatches(this.channel, this.#script, this.state, head);
       if (head.overlap !== undefined) return await mapAtOnce(this.channel, this.#script, this.state, head);
       const mapper = new Mapper(this.channel, this.#script, this.state, head);
       stopFlushing = mapper.flushInBackground();

@@ -26,6 +26,9 @@ const explainSharedFile = (name) => ({
   hint: 'write it into the folder das.outputDir()',
 });
 
+/** `frames` has the frames by their first items, and `failures` is the number of failed items. */
+const toOutcome = (number, frame, failures) => ({ frames: new Map([[number, frame]]), failures });
+
 export class ScriptItems {
   #lines = new Map();
   #arrived;
@@ -46,7 +49,7 @@ export class ScriptItems {
   }
 
   /**
-   * Prepares an item. `run` runs it, and resolves with its outcome: {frame, isFailure}. `fail` returns the outcome for a failure that the item
+   * Prepares an item. `run` runs it, and resolves with its outcome: {frames, failures}. `fail` returns the outcome for a failure that the item
    * does not report itself.
    */
   prepare(number) {
@@ -57,18 +60,15 @@ export class ScriptItems {
       [item] = line === undefined ? [this.base + number] : this.coding.decode(line);
     } catch (thrown) {
       const failure = { message: scrub(`the item is not JSON: ${thrown.message}`) };
-      const fail = () => ({
-        frame: createFailureFrame(number, failure, line.toString('utf8', 0, 1000)),
-        isFailure: true,
-      });
+      const fail = () => toOutcome(number, createFailureFrame(number, failure, line.toString('utf8', 0, 1000)), 1);
       return { run: async () => fail(), fail };
     }
     if (this.files !== undefined) item = this.files.open(number, item);
     const removeFile = this.files?.keepLast();
-    const fail = (failure) => ({ frame: createFailureFrame(number, failure, textOf(item)), isFailure: true });
+    const fail = (failure) => toOutcome(number, createFailureFrame(number, failure, textOf(item)), 1);
     const run = async () => {
       try {
-        return { frame: await this.#map(item), isFailure: false };
+        return toOutcome(number, await this.#map(item), 0);
       } catch (thrown) {
         if (thrown instanceof Closed) throw thrown;
         return fail(describe(thrown instanceof PairsError ? thrown.cause : thrown, this.script.sources));

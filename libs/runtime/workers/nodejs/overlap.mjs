@@ -15,7 +15,7 @@ const recordedBytesMax = 8 * 1024 * 1024;
 /** Resolves when no promise has a reaction left to run. */
 export const drainPromises = () => new Promise((resolve) => process.nextTick(resolve));
 
-/** Runs one part. */
+/** Runs one part. With `batchSize`, each of its items is a batch, whose number is that of its first item. */
 export class Overlap {
   #unreported = [];
   #running = new Set();
@@ -33,6 +33,7 @@ export class Overlap {
     this.state = state;
     this.items = items;
     this.most = head.overlap;
+    this.size = head.batchSize ?? 1;
     this.failuresMax = getFailuresMax(head);
     this.next = this.from = head.from;
     this.to = head.to;
@@ -85,18 +86,18 @@ export class Overlap {
     }
     while (this.startsAhead === 0 && this.#wantsMore() && this.#countRoom() > 0) await this.#start();
     while (this.#wantsMore() && this.#asked < Math.min(this.startsAhead, this.#countRoom())) this.#ask();
-    if (this.#wantsMore() && !this.#isReading && this.arrived < Math.min(this.to, this.next + this.most.runningMax))
-      this.#read();
+    const wanted = Math.min(this.to, this.next + this.most.runningMax * this.size);
+    if (this.#wantsMore() && !this.#isReading && this.arrived < wanted) this.#read();
     return this.#unreported.length > 0 || this.#wantsMore() || (this.#asked > 0 && !this.#isHalted());
   }
 
   #report() {
-    const open = this.#unreported.findIndex(({ frame }) => frame === undefined);
+    const open = this.#unreported.findIndex(({ frames }) => frames === undefined);
     const ended = this.#unreported.splice(0, open < 0 ? this.#unreported.length : open);
     if (ended.length === 0) return;
-    this.channel.sendFrames(ended.map(({ frame }) => frame));
+    this.channel.sendFrames(ended.flatMap(({ frames }) => [...frames.values()]));
     if (this.#unreported.length === this.#running.size) this.state.records.size = 0;
-    this.state.at(this.next - this.#unreported.length);
+    this.state.at(this.#unreported[0]?.number ?? this.next);
   }
 
   #isHalted() {
@@ -114,7 +115,8 @@ export class Overlap {
   #countRoom() {
     const { runningMax, startedMax } = this.most;
     if (this.state.records.size > recordedBytesMax) return 0;
-    return Math.min(this.arrived - this.next, runningMax - this.#running.size, startedMax - this.#unreported.length);
+    const complete = (this.arrived < this.to ? Math.floor : Math.ceil)((this.arrived - this.next) / this.size);
+    return Math.min(complete, runningMax - this.#running.size, startedMax - this.#unreported.length);
   }
 
   #ask() {
@@ -126,7 +128,7 @@ export class Overlap {
     this.#isReading = true;
     this.#receive(this.channel.read(), ({ kind, payload }) => {
       this.#isReading = false;
-      if (kind === messages.inputEnded) this.to = this.arrived;
+      if (kind === messages.inputEnded) this.to = this.arrived - ((this.arrived - this.from) % this.size);
       if (kind !== messages.page) return;
       const count = payload.readUInt32LE(0);
       this.items.addPage(count, payload.subarray(4));
@@ -141,10 +143,12 @@ export class Overlap {
   /** An item that ends without a wait is recorded before the next one starts. */
   async #start() {
     // The executor first halts the part, and then reads this number. So it knows each item that can still start.
-    this.state.startedUpTo(this.next + 1);
+    const to = Math.min(this.next + this.size, this.to);
+    this.state.startedUpTo(to);
     if (this.#isHalted()) return this.state.startedUpTo(this.next);
-    const item = { ...this.items.prepare(this.next), number: this.next, since: performance.now(), ranMs: 0, idleMs: 0 };
-    this.next += 1;
+    const number = this.next;
+    const item = { ...this.items.prepare(number, to), number, since: performance.now(), ranMs: 0, idleMs: 0 };
+    this.next = to;
     this.#unreported.push(item);
     this.#running.add(item);
     this.#receive(this.state.context.run(runAsCurrent, item), (outcome) => this.#end(item, outcome));
@@ -155,13 +159,13 @@ export class Overlap {
     this.#iteratedAt = performance.now();
   }
 
-  #end(item, { frame, isFailure }) {
+  #end(item, { frames, failures }) {
     if (!this.#running.delete(item)) return;
-    item.frame = frame;
-    this.state.records.add(item.number, frame);
+    item.frames = frames;
+    for (const [number, frame] of frames) this.state.records.add(number, frame);
     this.state.at();
     this.#ended += 1;
-    if (isFailure) this.#failed += 1;
+    this.#failed += failures;
   }
 
   /** A promise cannot be stopped. So no further item starts, and the executor kills the worker after the part. */

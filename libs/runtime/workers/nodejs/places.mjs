@@ -188,7 +188,7 @@ export class Places {
       if (line !== undefined) items.addPage(1, Buffer.from(line));
       const { run, fail } = items.prepare(from);
       item.fail = fail;
-      this.#end(item, (await run()).frame);
+      this.#end(item, (await run()).frames.get(from));
     } catch (thrown) {
       if (!(thrown instanceof Missing)) throw thrown;
       this.#end(item, createEndFrame({ fatal: { message: thrown.message } }));
@@ -224,7 +224,8 @@ export class Places {
       for (const item of this.#running.values()) {
         if (item.waits > 0) item.idleMs = 0;
         const excess = findExcess(item, item.head);
-        if (excess !== undefined) this.#end(item, item.fail(this.state.ending.giveUp(excess)).frame);
+        if (excess !== undefined)
+          this.#end(item, item.fail(this.state.ending.giveUp(excess)).frames.get(item.head.from));
       }
     });
   }

@@ -17,7 +17,7 @@ from ._client.api.discovery import find_cluster
 from ._client.api.objects import Objects
 from ._client.jobs.keywords import Options
 from ._client.jobs.modes import Mode, select_mode
-from ._client.jobs.options import check_keywords, count_slots
+from ._client.jobs.options import check_batch_size, check_keywords, count_slots
 from ._client.jobs.parent import refuse_during_import
 from ._client.jobs.scripts import Job, describe_durable_job, run_script
 from ._client.jobs.submission import find_job, is_archive
@@ -112,6 +112,7 @@ class Cluster:
         errors: Literal['raise'] = ...,
         timeout: float | None = ...,
         progress: bool | None = ...,
+        batch_size: None = ...,
         max_workers: int | None = ...,
         name: str | None = ...,
         **options: Unpack[Options],
@@ -126,6 +127,37 @@ class Cluster:
         errors: Literal['return'],
         timeout: float | None = ...,
         progress: bool | None = ...,
+        batch_size: None = ...,
+        max_workers: int | None = ...,
+        name: str | None = ...,
+        **options: Unpack[Options],
+    ) -> Results[T | BaseException]: ...
+
+    @overload
+    def map(
+        self,
+        fn: Callable[..., Iterable[T | BaseException] | None],
+        *iterables: Iterable[Any],
+        ordered: bool = ...,
+        errors: Literal['raise'] = ...,
+        timeout: float | None = ...,
+        progress: bool | None = ...,
+        batch_size: int,
+        max_workers: int | None = ...,
+        name: str | None = ...,
+        **options: Unpack[Options],
+    ) -> Results[T]: ...
+
+    @overload
+    def map(
+        self,
+        fn: Callable[..., Iterable[T | BaseException] | None],
+        *iterables: Iterable[Any],
+        ordered: bool = ...,
+        errors: Literal['return'],
+        timeout: float | None = ...,
+        progress: bool | None = ...,
+        batch_size: int,
         max_workers: int | None = ...,
         name: str | None = ...,
         **options: Unpack[Options],
@@ -139,6 +171,7 @@ class Cluster:
         errors: Literal['raise', 'return'] = 'raise',
         timeout: float | None = None,
         progress: bool | None = None,
+        batch_size: int | None = None,
         max_workers: int | None = None,
         name: str | None = None,
         **options: Unpack[Options],
@@ -152,6 +185,8 @@ class Cluster:
             errors: With `'return'`, the exception of a call takes the place of its result.
             timeout: Seconds from now after which waiting for a result raises `TimeoutError`.
             progress: Whether to show a bar. By default, it appears in terminals and notebooks if tqdm is installed.
+            batch_size: `fn` gets a list of up to this many inputs for each iterable, and returns a list of the same
+                length, or None. An element that is an exception fails its input. With `retries`, failed inputs run alone.
             max_workers, name, options: Replace the keywords of the cluster for this map. See `Options`.
         """
         if not iterables:
@@ -159,15 +194,16 @@ class Cluster:
         if errors not in ('raise', 'return'):
             raise ValueError(f"errors must be 'raise' or 'return', not {errors!r}")
         keywords = check_keywords({**options, 'max_workers': max_workers, 'name': name})
+        keywords |= check_batch_size(batch_size)
         raises, deadline = errors == 'raise', None if timeout is None else time.monotonic() + timeout
         total = count_calls(iterables)
         tally = Tally(total, create_bar(progress, getattr(fn, '__name__', 'map'), total))
         with retry_until(deadline):
             pool = self._take_spare_pool(keywords) or self._create_own_pool(keywords=keywords)
             feeder = Feeder(pool, tally, fn, iterables)
-        return Results(
-            feeder, ordered=ordered, raises=raises, timeout=timeout, on_end=lambda: self._spare_pools.append(pool)
-        )
+        # The last batch needs the end of its job, so such a pool serves only one map.
+        on_end = pool.close if batch_size else lambda: self._spare_pools.append(pool)
+        return Results(feeder, ordered=ordered, raises=raises, timeout=timeout, on_end=on_end)
 
     def submit(self, fn: Callable[..., T], /, *args: Any, **kwargs: Any) -> Future[T]:
         """Schedules `fn(*args, **kwargs)`. The call runs again only if its node is lost, or with `retries`.

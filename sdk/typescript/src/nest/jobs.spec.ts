@@ -9,6 +9,7 @@ import { type EndedJobView, Fail, isRepeat } from '../index.js';
 import { DasHealthIndicator, DasModule, InjectJobs, type Jobs, OnJobEnded } from '../nest.js';
 
 const gate = Promise.withResolvers<void>();
+const calls: number[] = [];
 
 @Injectable()
 class Rows {
@@ -20,6 +21,12 @@ class Rows {
   charge(fails: 'never' | 'at first'): boolean {
     if (fails === 'at first' && !isRepeat()) throw new Error('declined');
     return isRepeat();
+  }
+
+  saveAll(rows: { id: number }[]): (number | Error)[] {
+    calls.push(rows.length);
+    if (rows.some(({ id }) => id === 3)) throw new Error('bad row');
+    return rows.map(({ id }) => (id === 5 ? new Fail('refused') : id));
   }
 
   hold(_item: number): Promise<void> {
@@ -160,6 +167,32 @@ describe('the jobs of a provider without a cluster', () => {
   it('need a sandbox, as in a cluster', async () => {
     const { app, controller } = await start(false);
     await expect(controller.jobs.submit('save', [])).rejects.toThrow('sandbox: true');
+    await app.close();
+  });
+});
+
+describe('batches without a cluster', () => {
+  const rows = Array.from({ length: 7 }, (_, id) => ({ id }));
+
+  it.each([
+    [undefined, [0, 1, 'bad row', 'bad row', 4, 'refused', 6], [2, 2, 2, 1]],
+    [1, [0, 1, 2, 'bad row', 4, 'refused', 6], [2, 2, 1, 1, 2, 1]],
+  ])('with the retries %s, have the outcomes %j', async (retries, expected, sizes) => {
+    const { app, controller } = await start();
+    calls.length = 0;
+    const job = await controller.jobs.submit('saveAll', rows, { batchSize: 2, retries, tolerate: 3 });
+    const outcomes = await Array.fromAsync(job.settled(), (one) =>
+      one.status === 'fulfilled' ? (one.value satisfies number) : /bad row|refused/.exec(one.reason.message)?.[0],
+    );
+    expect(outcomes).toEqual(expected);
+    expect(calls).toEqual(sizes);
+    await app.close();
+  });
+
+  it('need a valid size, and a method that takes an array', async () => {
+    const { app, controller } = await start();
+    // @ts-expect-error -- The method takes one row.
+    await expect(controller.jobs.submit('save', rows, { batchSize: 0 })).rejects.toThrow('from 1 to 2048, but it is 0');
     await app.close();
   });
 });

@@ -5,8 +5,8 @@ import { Das } from '../das.js';
 import type { Job } from '../job.js';
 import type { Submitter } from '../pool/caller.js';
 import { readCallName } from '../pool/job-format.js';
-import type { ArgumentsOf, ResultOf } from '../pool/pool.js';
-import type { PoolSubmitOptions } from '../types.js';
+import type { ArgumentsOf, BatchItemsOf, BatchJobOf, ResultOf } from '../pool/pool.js';
+import type { BatchOption, Items, PoolSubmitOptions, Unbatched } from '../types.js';
 import { joinCallName } from './provider-host.js';
 import type { ProviderClass } from './remote.js';
 
@@ -37,20 +37,30 @@ export class Jobs<T> {
    */
   submit<Method extends JobMethod<T>>(
     method: Method,
-    items: Iterable<ArgumentsOf<T[Method]>[0]> | AsyncIterable<ArgumentsOf<T[Method]>[0]>,
-    options: PoolSubmitOptions = {},
-  ): Promise<Job<ResultOf<T[Method]>>> {
+    items: Items<ArgumentsOf<T[Method]>[0]>,
+    options?: Unbatched<PoolSubmitOptions>,
+  ): Promise<Job<ResultOf<T[Method]>>>;
+  /** Like the other form, but the method gets arrays of items. */
+  submit<Method extends JobMethod<T>>(
+    method: Method,
+    items: BatchItemsOf<T[Method]>,
+    options: PoolSubmitOptions & BatchOption,
+  ): Promise<BatchJobOf<T[Method]>>;
+  submit(method: string, items: Items<unknown>, options: PoolSubmitOptions = {}): Promise<Job> {
     const call = joinCallName(this.#provider, method);
-    const job = this.#submitter.submit(call, items, { ...options, name: options.name ?? this.#name ?? call });
-    return job as Promise<Job<ResultOf<T[Method]>>>;
+    return this.#submitter.submit(call, items, { ...options, name: options.name ?? this.#name ?? call });
   }
 
   /**
    * Returns the job with this ID, which any replica may have submitted. The ID can come from a request, because only a job of this method
    * is found. Whether the sender of the request may see the job is for the application to decide, for example from its `metadata`.
+   * For a job with `batchSize`, name the type of its results, as in `get<'save', number>('save', id)`.
    * @throws NotFoundException if the method has no such job; ProblemError, NoClusterError.
    */
-  async get<Method extends JobMethod<T>>(method: Method, id: string): Promise<Job<ResultOf<T[Method]>>> {
+  async get<Method extends JobMethod<T>, Result = ResultOf<T[Method]>>(
+    method: Method,
+    id: string,
+  ): Promise<Job<Result>> {
     const status = isId(id) ? await this.#das.job(id).status().catch(ignoreMissing) : undefined;
     const facts = { isSandboxed: true, hasNetwork: status?.network };
     // The cluster also accepts `last` for an ID, with which a stranger could find the job of someone else.

@@ -3,6 +3,7 @@ import * as common from '@nestjs/common';
 import * as core from '@nestjs/core';
 import { unlessAborted } from '@das/platform/basics';
 import { type CodeFacts, explainError } from '../hints.js';
+import { encodeBatch } from '../pool/batches.js';
 import type { Caller } from '../pool/caller.js';
 import { type CapturedContext, restoreContext } from '../pool/contexts.js';
 import { isError } from '../pool/error-values.js';
@@ -81,6 +82,16 @@ export class LocalCaller implements Caller {
   /** Calls a method for an item of a job. @throws the error of the method, unchanged. */
   async runItem(name: string, item: EncodedValue, context: CapturedContext | undefined): Promise<EncodedValue> {
     return encodeValue(await this.#call(name, [decodeValue(item, 'item')], context), 'result');
+  }
+
+  /** Calls a method for a batch of a job. @throws the error of the method, unchanged; TypeError if its result does not fit. */
+  async runBatch(
+    name: string,
+    items: readonly EncodedValue[],
+    context: CapturedContext | undefined,
+  ): Promise<Array<EncodedValue | Error>> {
+    const returned = await this.#call(name, [items.map((item) => decodeValue(item, 'item'))], context);
+    return encodeBatch(returned, items.length, (result) => encodeValue(result, 'result'));
   }
 
   #call(name: string, args: readonly unknown[], context: CapturedContext | undefined): Promise<unknown> {

@@ -5,8 +5,10 @@
 import type { JobView } from '@das/contracts';
 import type { StoredValue } from './wire.js';
 
-/** The option `context` of a job that calls the function `name` of a `pool` for each item. */
-export type JobContext = { readonly poolJob: { readonly name: string; readonly pool?: string } };
+/** The option `context` of a job that calls the function `name` of a `pool` for each item, or for each batch. */
+export type JobContext = {
+  readonly poolJob: { readonly name: string; readonly pool?: string; readonly isBatched?: true };
+};
 
 /** Stands for an item or a result that is not plain JSON. */
 export interface Envelope {

@@ -10,6 +10,10 @@ export async function* mapCalls<Result>(
   items: Iterable<unknown> | AsyncIterable<unknown>,
   { signal, ...options }: PoolMapOptions,
 ): AsyncGenerator<Result, void> {
+  if ('batchSize' in options && options.batchSize !== undefined)
+    throw new TypeError(
+      'the map of a pool has no option batchSize, because its calls share a job with all other calls of the pool. Use submit, or pass arrays as the items',
+    );
   signal?.throwIfAborted();
   const stop = new AbortController();
   const runner = createCallRunner<Result>(caller, name, stop.signal);

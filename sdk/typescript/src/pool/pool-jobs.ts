@@ -1,4 +1,4 @@
-import { optionsWith } from '@das/contracts';
+import { limits, optionsWith } from '@das/contracts';
 import type { Connection } from '../connection.js';
 import { checkJsonOptions, convertItems } from '../items.js';
 import type { Job } from '../job.js';
@@ -67,7 +67,8 @@ export class PoolJobs implements Submitter {
     const objects = new Set<string>();
     const store = (bytes: Uint8Array): Promise<string> => storeObject(connection, bytes, signal);
     const lines = await connection.keepLines(storeItems(convertItems(items, encodeItem, signal), store, objects));
-    const context: JobContext = { poolJob: { name, pool: this.identity } };
+    const isBatched = given.batchSize !== undefined;
+    const context: JobContext = { poolJob: { name, pool: this.identity, ...(isBatched && { isBatched }) } };
     const options = {
       ...omitUndefined({ ...given, callerContext }),
       context,
@@ -85,7 +86,13 @@ export class PoolJobs implements Submitter {
 const omitUndefined = <T extends object>(options: T): T =>
   Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined)) as T;
 
-/** Checks the arguments of `submit`. @throws TypeError. */
+/** The cluster checks this too, but only after the input was read, and not for a local job. */
+function checkBatchSize({ batchSize = 1 }: PoolSubmitOptions): void {
+  if (!Number.isInteger(batchSize) || batchSize < 1 || batchSize > limits.batchedItemsMax)
+    throw new RangeError(`batchSize must be an integer from 1 to ${limits.batchedItemsMax}, but it is ${batchSize}`);
+}
+
+/** Checks the arguments of `submit`. @throws TypeError; RangeError. */
 export function checkSubmission(name: unknown, items: unknown, options: PoolSubmitOptions): void {
   if (typeof name !== 'string')
     throw new TypeError("name the function before the items, as in pool.submit('save', rows)");
@@ -93,6 +100,7 @@ export function checkSubmission(name: unknown, items: unknown, options: PoolSubm
     throw new TypeError('the items are a string, so each character would be an item; for a single item, pass [text]');
   checkKey(options.idempotencyKey);
   checkJsonOptions(options);
+  checkBatchSize(options);
   const unknown = Object.keys(options).find((name) => !optionNames.includes(name));
   if (unknown !== undefined)
     throw new TypeError(

@@ -1,13 +1,18 @@
 import { unlessAborted } from '@das/platform/basics';
 import type { Job } from '../job.js';
 import type {
+  BatchItem,
+  BatchOption,
+  BatchResult,
   CallOptions,
   CloseOptions,
+  Items,
   PoolMapOptions,
   PoolSubmitOptions,
   Readiness,
   ReadinessOptions,
   StartOptions,
+  Unbatched,
 } from '../types.js';
 import type { OpenPool } from './caller.js';
 import { mapCalls } from './map-calls.js';
@@ -22,6 +27,9 @@ export type FunctionName<Module> = {
   string;
 export type ArgumentsOf<F> = F extends (...args: infer Args) => unknown ? Args : never;
 export type ResultOf<F> = F extends (...args: never) => infer Result ? Awaited<Result> : never;
+/** The input and the job of a function that takes an array of items. */
+export type BatchItemsOf<F> = Items<BatchItem<ArgumentsOf<F>[0]>>;
+export type BatchJobOf<F> = Job<BatchResult<ResultOf<F>>>;
 
 const defaultGraceMs = 30_000;
 
@@ -91,11 +99,17 @@ export class Pool<Module = Record<string, AnyFunction>> {
    */
   submit<Name extends FunctionName<Module>>(
     name: Name,
-    items: Iterable<ArgumentsOf<Module[Name]>[0]> | AsyncIterable<ArgumentsOf<Module[Name]>[0]>,
-    options: PoolSubmitOptions = {},
-  ): Promise<Job<ResultOf<Module[Name]>>> {
-    const job = this.#open.submitter.submit(name, items, { signal: this.#signal, ...options });
-    return job as Promise<Job<ResultOf<Module[Name]>>>;
+    items: Items<ArgumentsOf<Module[Name]>[0]>,
+    options?: Unbatched<PoolSubmitOptions>,
+  ): Promise<Job<ResultOf<Module[Name]>>>;
+  /** Like the other form, but the function gets arrays of items. */
+  submit<Name extends FunctionName<Module>>(
+    name: Name,
+    items: BatchItemsOf<Module[Name]>,
+    options: PoolSubmitOptions & BatchOption,
+  ): Promise<BatchJobOf<Module[Name]>>;
+  submit(name: string, items: Items<unknown>, options: PoolSubmitOptions = {}): Promise<Job> {
+    return this.#open.submitter.submit(name, items, { signal: this.#signal, ...options });
   }
 
   /**
@@ -145,11 +159,11 @@ export class FunctionPool<F extends AnyFunction> {
   }
 
   /** See {@link Pool.submit}. */
-  submit(
-    items: Iterable<ArgumentsOf<F>[0]> | AsyncIterable<ArgumentsOf<F>[0]>,
-    options?: PoolSubmitOptions,
-  ): Promise<Job<ResultOf<F>>> {
-    return this.#pool.submit('default', items, options) as Promise<Job<ResultOf<F>>>;
+  submit(items: Items<ArgumentsOf<F>[0]>, options?: Unbatched<PoolSubmitOptions>): Promise<Job<ResultOf<F>>>;
+  /** Like the other form, but the function gets arrays of items. */
+  submit(items: BatchItemsOf<F>, options: PoolSubmitOptions & BatchOption): Promise<BatchJobOf<F>>;
+  submit(items: Items<unknown>, options?: PoolSubmitOptions): Promise<Job> {
+    return this.#pool.submit('default', items, options);
   }
 
   /** See {@link Pool.with}. */

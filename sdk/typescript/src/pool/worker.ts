@@ -3,9 +3,10 @@ import { readFileSync } from 'node:fs';
 import { readEnvironment } from '@das/platform/basics';
 import { isFinal } from '../fail.js';
 import { runAsRepeat } from '../is-repeat.js';
+import { encodeBatch } from './batches.js';
 import { type CapturedContext, restoreContext } from './contexts.js';
 import { type Guards, type WorkerGaps, guardWorker } from './guards/guard-worker.js';
-import type { Envelope, JobContext } from './job-format.js';
+import { type Envelope, type JobContext, isEnvelope } from './job-format.js';
 import { openValue, toPlainJson } from './job-values.js';
 import { type Secrets, maskSecrets, selectSecrets } from './secrets.js';
 import type { Target } from './targets.js';
@@ -62,6 +63,8 @@ export function createMap(
   const runner = new ItemRunner(das, loading, secrets, runCode);
   return (item) => {
     const { context } = das;
+    if ('poolJob' in context && context.poolJob.isBatched)
+      return runner.runJobBatch(item as unknown[], context.poolJob.name, context.callerContext);
     if ('poolJob' in context) return runner.runJobItem(item, context.poolJob.name, context.callerContext);
     const run = (): Promise<Outcome> => runner.runCall(item as CallItem, context.poolSession.retries);
     return (item as CallItem).isRepeat ? runAsRepeat(run) : run();
@@ -86,7 +89,19 @@ class ItemRunner {
     // The module registers the classes of the item.
     const target = await this.loading;
     const argument = await openValue(item, 'item', this.#readObject);
-    const result = await this.runCode(context, () => target.call(name, [argument]));
+    return this.#encodeResult(await this.runCode(context, () => target.call(name, [argument])));
+  }
+
+  /** Like {@link runJobItem}. An element of the result that is an error fails its item. */
+  async runJobBatch(items: unknown[], name: string, context: CapturedContext | undefined): Promise<unknown[]> {
+    const target = await this.loading;
+    const batch: unknown[] = [];
+    for (const item of items) batch.push(isEnvelope(item) ? await openValue(item, 'item', this.#readObject) : item);
+    const returned = await this.runCode(context, () => target.call(name, [batch]));
+    return encodeBatch(returned, items.length, (result) => this.#encodeResult(result));
+  }
+
+  async #encodeResult(result: unknown): Promise<unknown> {
     if (toPlainJson(result, plainResultBytesMax) !== undefined) return result;
     return { $value: await this.#store(encodeValue(result, 'result')) } satisfies Envelope;
   }

@@ -42,6 +42,7 @@ export class JobRun {
   readonly interrupt: RunInterrupt;
   /** The newest state of the job. Undefined until the cluster has accepted it. */
   #job: JobView | undefined;
+  #batchSize: number | undefined;
   #hostOption: Hosts | undefined;
   #concurrency: string | undefined;
   #announcer: JobAnnouncer | undefined;
@@ -107,6 +108,7 @@ export class JobRun {
       ...(this.#hostOption && { hosts: this.#hostOption }),
       ...(this.#concurrency && { concurrency: this.#concurrency }),
     };
+    this.#batchSize = draft.spec['batchSize'] as number | undefined;
     return interrupt.waitFor(mode.submit(client, { ...draft, spec, joblog: output.gnuOutput?.joblogStart }, interrupt));
   }
 
@@ -147,7 +149,8 @@ export class JobRun {
     this.#announcer = new JobAnnouncer(context, upload?.isCut === true ? { ...job, input: undefined } : job);
     const signal = AbortSignal.any([interrupt.signal, this.#stop.signal]);
     const results = printsBytes(job) ? new CommandResults(context, client, job, output, true) : undefined;
-    const printing = startPrinting(context, client, { job, upload, mode, output }, signal, results);
+    const piped = { job, upload, mode, output, batchSize: this.#batchSize };
+    const printing = startPrinting(context, client, piped, signal, results);
     const watch = { signal, opening: this.#announcer.opening, results, interrupted: interrupt.pressed };
     const watching = watchJob(context, client, job, { ...watch, bar: output.gnu.bar });
     const ended = await interrupt.waitFor(Promise.race([watching, printing.then(() => watching)]));

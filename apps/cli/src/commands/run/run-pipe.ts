@@ -17,6 +17,7 @@ export interface PipedJob {
   readonly upload: Upload | undefined;
   readonly mode: JobMode;
   readonly output: OutputPlan;
+  readonly batchSize?: number | undefined;
 }
 
 /** Maximum time for the cancellation after an error (ms). If it fails, the lease of the job runs out. */
@@ -77,7 +78,7 @@ class Pipe {
     const { job, mode, output } = piped;
     this.hasItemResults = getResultKind(job.functions) === 'map';
     this.#feeder = new JobFeeder(client, job.id, liveInput.leaseMs, mode.headers);
-    this.#window = new ResultWindow(chooseResultForm(output));
+    this.#window = new ResultWindow(chooseResultForm(output), piped.batchSize);
     this.#changes = new Condition(signal);
   }
 

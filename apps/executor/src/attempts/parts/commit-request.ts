@@ -1,6 +1,6 @@
 /* Converts the outcome of a part to the request that the store gets. */
 import { type CommitRequest, type Failure, type ItemFailure, isSandboxed, limits } from '@das/contracts';
-import { type Commit, type PartOutcome, countDoneItems, createFatalCommit } from '@das/executor-core';
+import { type Commit, type PartOutcome, countDoneItems, createFatalCommit, fitFailures } from '@das/executor-core';
 import type { PartContext } from './part-context.js';
 
 /** `items` is the number of items that a `split` has returned. */
@@ -47,10 +47,7 @@ function createRequest(context: PartContext, outcome: PartOutcome, busyMs: numbe
     sandbox: isSandboxed(spec) ? workers.sandbox.layer : undefined,
     rows: [],
     done: [...outcome.done],
-    failures: outcome.failures.map((failure, i) => {
-      const named = addFileName(context, failure);
-      return i < limits.fullFailuresMax ? named : shorten(named);
-    }),
+    failures: toSentFailures(context, outcome.failures),
     unfinished: [...outcome.unfinished],
     ...(outcome.kept && { kept: outcome.kept }),
     busyMs,
@@ -59,6 +56,14 @@ function createRequest(context: PartContext, outcome: PartOutcome, busyMs: numbe
     ...(assignment.place && { hasPlace: true }),
     ...(assignment.mayEndJob === true ? { mayEndJob: true } : {}),
   };
+}
+
+function toSentFailures(context: PartContext, failures: readonly ItemFailure[]): ItemFailure[] {
+  if (context.spec.options.batchSize !== undefined) return fitFailures(failures);
+  return failures.map((failure, i) => {
+    const named = addFileName(context, failure);
+    return i < limits.fullFailuresMax ? named : shorten(named);
+  });
 }
 
 /** Shows a failed file by its name. The text of such an item would mainly show its encoded content. */

@@ -33,6 +33,7 @@ export const toEndedRun = (context: PartContext, { next, failures }: Received, b
   failures,
   begunUpTo,
   mayHaveEffects: context.mayHaveEffects(),
+  isBatched: context.spec.options.batchSize !== undefined,
 });
 
 /** Returns a run of which nothing can be kept. Its finished items then count like those that it has only begun. */
@@ -61,7 +62,8 @@ export function toExitOutcome(context: PartContext, exit: Exit, about: RunDetail
   };
   if (kind !== 'map') return toFailedOutcome(context, explainExit(context, from, exit, because));
   const explain = (item: number): Failure => explainExit(context, item, exit, because);
-  const interruption = blame(context, suspect, explain);
+  // The position of a worker names only the first item of a batch.
+  const interruption = blame(context, context.spec.options.batchSize === undefined ? suspect : 'any', explain);
   if (!losesFiles(context, received.next))
     return toCrashOutcome(toEndedRun(context, received, begunUpTo), interruption);
   const run = toLostRun(context, Math.max(received.next, begunUpTo));

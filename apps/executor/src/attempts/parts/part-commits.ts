@@ -1,5 +1,12 @@
 /* Builds the commit of a part from the way in which its run has ended, and from what its sink has received. */
-import { type Failure, type Range, findTimeSlice, isSandboxed, listRangeItems } from '@das/contracts';
+import {
+  type Failure,
+  type Range,
+  countRunningItems,
+  findTimeSlice,
+  isSandboxed,
+  listRangeItems,
+} from '@das/contracts';
 import { ItemsFailedError } from '@das/environments';
 import {
   type Commit,
@@ -112,7 +119,7 @@ function toMapOutcome({ context, sink }: Part, { busyMs, isCut, begunUpTo }: Run
   const outcome = toPartOutcome(range, sink.next, sink.failures);
   // A part ends early if its files reach the limit. Its remaining items then form parts that take about as long as this one.
   const timeSlice = isCut ? { partMs: busyMs } : findTimeSlice(context.assignment);
-  return timeSlice ? divideRest(outcome, range, busyMs, timeSlice, context.spec.options.itemsPerSlot) : outcome;
+  return timeSlice ? divideRest(outcome, range, busyMs, timeSlice, countRunningItems(context.spec.options)) : outcome;
 }
 
 /** A worker gives up items that have run together with a failed one: in one process of a command, or in one call of `combine`. */
@@ -136,7 +143,8 @@ export function toRecallCommit(
   const timeSlice = findTimeSlice(assignment);
   const outcome = toRecallOutcome(assignment, { from: sink.next, to: begunUpTo }, sink.failures);
   if (outcome === undefined || timeSlice === undefined || !sink.mayDivide) return undefined;
-  return createCommit(context, divideRest(outcome, assignment, ranMs, timeSlice, spec.options.itemsPerSlot), busyMs);
+  const divided = divideRest(outcome, assignment, ranMs, timeSlice, countRunningItems(spec.options));
+  return createCommit(context, divided, busyMs);
 }
 
 /** Returns the commit with the results that another attempt has recorded. No worker runs. */

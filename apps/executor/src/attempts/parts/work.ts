@@ -4,6 +4,7 @@ import {
   type BlockHead,
   type JobSpec,
   calculateStartGapMs,
+  countRunningCalls,
   startLimits,
   listBlocks,
   findPlace,
@@ -72,6 +73,7 @@ export function toWork(spec: JobSpec, part: Assignment, inputs: Inputs): Work {
         mayHaveEffects: inputs.mayHaveEffects,
         runMs: inputs.endsAfterItem === true ? 0 : findTimeSlice(part)?.runMs,
         overlap: isAlone(spec, part) ? undefined : toOverlap(spec.options),
+        batchSize: spec.options.batchSize,
         journal: inputs.journal,
         jobSlot: part.jobSlot && (part.jobSlot - 1) * (spec.options.itemsPerSlot ?? 1) + 1,
         endsAtFailure: spec.options.halt !== undefined || undefined,
@@ -109,12 +111,13 @@ const countStartsAhead = (rate: string | undefined): number | undefined =>
 const isAlone = (spec: JobSpec, { from, to, items }: Assignment): boolean =>
   to - from === 1 && items !== undefined && !spec.command && findPlace({ spec, sealed: true, items }) !== undefined;
 
-function toOverlap({ itemsPerSlot = 1, timeoutMs, limits: own }: JobSpec['options']): Overlap | undefined {
+function toOverlap(options: JobSpec['options']): Overlap | undefined {
+  const { itemsPerSlot = 1, timeoutMs, limits: own } = options;
   if (itemsPerSlot === 1) return undefined;
   // Results wait in the worker until all earlier items have ended, so their number is limited.
-  const startedMax = Math.min(startedItemsMax, 8 * itemsPerSlot);
+  const startedMax = Math.min(startedItemsMax, countRunningCalls({ ...options, itemsPerSlot: 8 * itemsPerSlot }));
   return {
-    runningMax: itemsPerSlot,
+    runningMax: countRunningCalls(options),
     startedMax,
     timeoutMs,
     wallMs: own?.wallMs,

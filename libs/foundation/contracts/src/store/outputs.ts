@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { count, digestSchema, jobIdSchema, nodeIdSchema } from '../values/ids.js';
 import { failureSchema, jobStateSchema, openPartSchema } from '../job.js';
+import { batchFailuresMax } from '../values/batches.js';
 import { limits } from '../values/limits.js';
 import { rangesSchema } from '../values/ranges.js';
 import { packPlaceSchema } from '../objects.js';
@@ -160,8 +161,8 @@ export type UnfinishedRange = z.infer<typeof unfinishedRangeSchema>;
 
 /** The fields of a commit that do not depend on its attempt. */
 export const partOutcomeSchema = z.object({
-  done: z.array(rangeSchema).max(1000),
-  failures: z.array(itemFailureSchema).max(limits.failuresPerCommitMax),
+  done: z.array(rangeSchema).max(batchFailuresMax + 1),
+  failures: z.array(itemFailureSchema).max(batchFailuresMax),
   unfinished: z.array(unfinishedRangeSchema).max(1000),
   /** Set if the whole part failed and must not be retried, e.g. because the script cannot be imported. */
   fatal: failureSchema.optional(),

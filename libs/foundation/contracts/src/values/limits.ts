@@ -117,6 +117,11 @@ export const limits = {
   fullFailuresMax: 20,
   /** Maximum number of failures in a commit: `fullFailuresMax`, and the items that still ran at that time. */
   failuresPerCommitMax: 220,
+  /**
+   * Maximum of `batchSize`, and of the items in all batches that a worker runs at the same time. All of them can fail together, and their
+   * failures must fit into one commit.
+   */
+  batchedItemsMax: 2_048,
   /** Maximum length of the steps that a failure keeps of an interrupted item. A chunk of the Python client records 256 KiB and a little more. */
   piecesCharsMax: 400 * 1024,
   /**

@@ -30,7 +30,7 @@ export const optionsWith = {
     'surroundings',
     'objects',
   ],
-  needsLeader: ['placement', 'delayMs', 'startAt'],
+  needsLeader: ['batchSize', 'placement', 'delayMs', 'startAt'],
   ofPool: [
     'name',
     'network',
@@ -50,6 +50,7 @@ export const optionsWith = {
   ],
   ofPoolJob: [
     'name',
+    'batchSize',
     'retries',
     'retryDelayMs',
     'tolerate',

@@ -22,6 +22,7 @@ export const optionNeeds = {
   reduce: 'scripts that define reduce',
   steps: 'jobs with reduce, gather or main, and commands that run once',
   script: 'Python and JavaScript scripts',
+  mapFunction: 'Python and JavaScript scripts that define map',
   python: 'Python scripts',
   command: 'commands and programs with items',
   lines: 'commands and programs whose items are not files',

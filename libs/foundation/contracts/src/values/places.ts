@@ -27,7 +27,7 @@ interface PlacedJob {
       Parameters<typeof hasSharedLimit>[0] & {
         readonly itemsPerSlot?: number | undefined;
         readonly speculativeAttempts?: boolean | undefined;
-      } & Partial<Record<'hosts' | 'itemsPerPart' | 'concurrency' | 'rate', unknown>>;
+      } & Partial<Record<'hosts' | 'itemsPerPart' | 'batchSize' | 'concurrency' | 'rate', unknown>>;
   };
 }
 
@@ -40,6 +40,8 @@ export function findPlace({ spec, sealed, items }: PlacedJob): Place | undefined
   if (key === undefined || perWorker === 1 || !(isSmall || hasSharedLimit(options))) return undefined;
   // Each item of a command is a process of its own.
   if (command !== undefined) return undefined;
+  // The items of a batch must stay in one part.
+  if (options.batchSize !== undefined) return undefined;
   if (!functions.map || functions.reduce || functions.gather || input.kind === 'split') return undefined;
   if (gpus > 0 || options.speculativeAttempts === true || (options.hosts ?? options.itemsPerPart) !== undefined)
     return undefined;

@@ -96,3 +96,22 @@ describe('a part with items that have failed together', () => {
     expect(check(2, 1, 0)).toEqual({ done: [], failures, unfinished: [] });
   });
 });
+
+describe('the items of an interrupted batch', () => {
+  it('all fail with the cause, even without effects', () => {
+    const { failed, unfinished } = crash('any', {
+      isBatched: true,
+      mayHaveEffects: false,
+      range: range(0, 900),
+      begunUpTo: 502,
+    });
+    expect(failed).toEqual(Array.from({ length: 500 }, (_, at) => `${at + 2} CAUSE`));
+    expect(unfinished).toEqual([range(502, 900)]);
+  });
+
+  it('stay together after a stop', () => {
+    const failures = [0, 1].map((item) => ({ code: 'ITEM_INTERRUPTED', message: '', item }));
+    const { unfinished } = toStoppedOutcome(createRun({ isBatched: true, failures }));
+    expect(unfinished).toEqual([{ ...range(0, 5), begun: 'lost' }, range(5, 8)]);
+  });
+});

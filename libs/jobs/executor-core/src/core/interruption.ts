@@ -4,6 +4,7 @@ import {
   type ItemFailure,
   type Range,
   type UnfinishedRange,
+  batchFailuresMax,
   limits,
   mayRunAgain,
   nameItem,
@@ -20,6 +21,8 @@ export interface EndedRun {
   /** The end of the items that may have begun. */
   readonly begunUpTo: number;
   readonly mayHaveEffects: boolean;
+  /** The job has `batchSize`. The items of an interrupted call then fail together, even without effects. */
+  readonly isBatched?: boolean | undefined;
 }
 
 /** The reason why a run has ended before its items. */
@@ -63,11 +66,12 @@ export const isInterrupted = (run: EndedRun): boolean => sortItems(run).begun.le
  */
 export function toCrashOutcome(run: EndedRun, { suspect, describe }: Interruption): PartOutcome {
   const { done, failures, unfinished, begun, interrupted } = sortItems(run);
-  const room = Math.max(0, limits.failuresPerCommitMax - failures.length);
-  const first = listItems(begun, limits.failuresPerCommitMax);
+  const failuresMax = run.isBatched === true ? batchFailuresMax : limits.failuresPerCommitMax;
+  const room = Math.max(0, failuresMax - failures.length);
+  const first = listItems(begun, failuresMax);
   const only = suspect === 'any' && first.length === 1 ? first[0] : suspect;
   const known = typeof only === 'number' && begun.some(({ from, to }) => only >= from && only < to) ? [only] : [];
-  const isFree = mayRunAgain({ mayHaveEffects: run.mayHaveEffects });
+  const isFree = run.isBatched !== true && mayRunAgain({ mayHaveEffects: run.mayHaveEffects });
   const failed = [...new Set(isFree ? known : [...known, ...first])].slice(0, room).sort((a, b) => a - b);
   const rest = begun.flatMap((range) => excludeItems(range, failed));
   const toFailure = (item: number): ItemFailure => {
@@ -93,7 +97,7 @@ export function toCrashOutcome(run: EndedRun, { suspect, describe }: Interruptio
 export function toStoppedOutcome(run: EndedRun): PartOutcome {
   const { done, failures, unfinished, begun } = sortItems(run);
   const rest = run.mayHaveEffects
-    ? [...markBegun(begun, 'lost'), ...unfinished]
+    ? [...markBegun(run.isBatched === true ? joinRanges(begun) : begun, 'lost'), ...unfinished]
     : joinRanges([...begun, ...unfinished]);
   return { done, failures, unfinished: rest };
 }

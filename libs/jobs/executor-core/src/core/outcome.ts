@@ -97,14 +97,14 @@ const restPartsMax = 64;
 /**
  * Divides the unfinished items of a part into smaller parts, so that several slots can run them. Each smaller part takes about `partMs`,
  * or longer if there would be more than `partsMax` of them. Call this when the time slice of the part has ended. `ranMs` is the time that
- * the finished items of the part took. The size of each part is a multiple of `itemsPerSlot`.
+ * the finished items of the part took. The size of each part is a multiple of `runningItems`, which a worker runs at once.
  */
 export function divideRest(
   outcome: PartOutcome,
   range: Range,
   ranMs: number,
   { partMs, partsMax = restPartsMax }: { readonly partMs: number; readonly partsMax?: number | undefined },
-  itemsPerSlot = 1,
+  runningItems = 1,
 ): PartOutcome {
   const [rest] = outcome.unfinished;
   if (rest === undefined) return outcome;
@@ -114,7 +114,7 @@ export function divideRest(
     Math.floor(partMs / Math.max(itemMs, 1e-6)),
     Math.ceil((rest.to - rest.from) / Math.min(partsMax, restPartsMax)),
   );
-  const items = Math.ceil(wanted / itemsPerSlot) * itemsPerSlot;
+  const items = Math.ceil(wanted / runningItems) * runningItems;
   const unfinished: Range[] = [];
   for (let from = rest.from; from < rest.to; from += items)
     unfinished.push({ from, to: Math.min(from + items, rest.to) });

@@ -25,7 +25,7 @@ export function toRefusedOutcome(run: RefusedRun, describe: (item: number) => Fa
   const kept = toPartOutcome(range, keptUpTo, keepsResults ? run.failures : []);
   const from = Math.max(keptUpTo, effectsFrom);
   const to = Math.min(range.to, Math.max(from, receivedUpTo, run.begunUpTo));
-  const namedUpTo = Math.min(to, from + limits.failuresPerCommitMax - kept.failures.length);
+  const namedUpTo = Math.min(to, from + Math.max(0, limits.failuresPerCommitMax - kept.failures.length));
   const failures = Array.from({ length: namedUpTo - from }, (_, at) => ({ ...describe(from + at), item: from + at }));
   const unfinished = [
     { from: keptUpTo, to: from },

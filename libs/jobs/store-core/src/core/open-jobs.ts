@@ -56,6 +56,8 @@ export function mayStartBlock(
   // Only the leader follows a limit of 0 slots on a node.
   if (paused === true || cancelling !== undefined || Object.values(options.hosts ?? {}).includes(0)) return false;
   if (job.needsAdmission) return false;
+  // The leader waits for the other items of a batch.
+  if (options.batchSize !== undefined) return false;
   return to === from + 1 && job.cut === from && !job.hasOpenPart && fitsAnySlot(options);
 }
 

@@ -174,7 +174,7 @@ class CommandMapper(Reporter):
         failure = result.get('failure', {})
         was_killed = 'retry' in failure or is_terminated(failure.get('ending', {}))
         if journal and output is not None and not was_killed:
-            journal.end(number, {**result, **output}, outcome.is_failure)
+            journal.end(number, {**result, **output}, outcome.failures > 0)
         return outcome
 
     def _to_outcome(self, number: int, item: bytes, result: JsonObject, out: OutputForwarder) -> Outcome:

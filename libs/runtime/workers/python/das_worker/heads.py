@@ -45,10 +45,11 @@ CommandHead = TypedDict('CommandHead', {'codeFolder': Opt[str], 'command': Comma
     'umask': Opt[int], 'variables': dict[str, Placeholder], 'words': list[list[Union[Placeholder, str]]]})
 Overlap = TypedDict('Overlap', {'runningMax': int, 'startedMax': int, 'timeoutMs': Opt[float], 'wallMs': Opt[float]})
 WorkerJournal = TypedDict('WorkerJournal', {'isShared': bool, 'path': str, 'replay': Opt[str], 'stopFile': str})
-MapHead = TypedDict('MapHead', {'attempt': int, 'base': Opt[int], 'buckets': int, 'context': Opt[dict[str, Any]],
-    'endsAtFailure': Opt[bool], 'from': int, 'isRepeat': Opt[bool], 'job': str, 'jobSlot': Opt[int],
-    'journal': Opt[WorkerJournal], 'kind': Literal['map'], 'mayHaveEffects': Opt[bool], 'overlap': Opt[Overlap],
-    'part': str, 'runMs': Opt[float], 'startsAhead': Opt[int], 'to': int, 'traceparent': Opt[str]})
+MapHead = TypedDict('MapHead', {'attempt': int, 'base': Opt[int], 'batchSize': Opt[int], 'buckets': int,
+    'context': Opt[dict[str, Any]], 'endsAtFailure': Opt[bool], 'from': int, 'isRepeat': Opt[bool], 'job': str,
+    'jobSlot': Opt[int], 'journal': Opt[WorkerJournal], 'kind': Literal['map'], 'mayHaveEffects': Opt[bool],
+    'overlap': Opt[Overlap], 'part': str, 'runMs': Opt[float], 'startsAhead': Opt[int], 'to': int,
+    'traceparent': Opt[str]})
 SplitHead = TypedDict('SplitHead', {'attempt': int, 'context': Opt[dict[str, Any]], 'from': int,
     'isRepeat': Opt[bool], 'itemsMax': Opt[int], 'job': str, 'kind': Literal['split'], 'part': str, 'to': int,
     'traceparent': Opt[str]})

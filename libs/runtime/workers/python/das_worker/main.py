@@ -29,6 +29,7 @@ from .output_folder import LeftFiles, OutputFolder
 from .own_environment import adopt_variables, list_ignored_signals
 from .reporting import Full
 from .script import Script
+from .script_batches import map_batches
 from .splitting import Differs, split
 from .state import State
 from .steps import gather, main_step, reduce_bucket, step_failure
@@ -172,7 +173,9 @@ class Worker:
         return done
 
     def function(self, script: Script, head: PartHead) -> JsonObject:
-        return self.map(script, head) if head['kind'] == 'map' else self.step(script, head)
+        if head['kind'] != 'map':
+            return self.step(script, head)
+        return map_batches(self.channel, script, self.state, head) if 'batchSize' in head else self.map(script, head)
 
     def map(self, script: Script, head: MapHead) -> JsonObject:
         try:

@@ -13,10 +13,11 @@ if TYPE_CHECKING:
 
 
 class Outcome(NamedTuple):
-    """The end of an item. The frames must be sent in the order of their items."""
+    """The end of an item, or of a batch. The frames must be sent in the order of their items."""
 
     frame: bytes
-    is_failure: bool = False
+    # The number of failed items.
+    failures: int = 0
 
 
 def to_result(line: bytes) -> Outcome:
@@ -42,4 +43,4 @@ def to_failure(item: int, failure: JsonObject, text: str | bytes | None) -> Outc
     if text is not None:
         shown = text[:1000].decode('utf-8', 'replace') if isinstance(text, bytes) else text
         report['itemText'] = failures.scrub(failures.short(shown, failures.ITEM_CHARS))
-    return Outcome(create_frame(Message.ITEM_FAILED, dumps(report)), True)
+    return Outcome(create_frame(Message.ITEM_FAILED, dumps(report)), 1)

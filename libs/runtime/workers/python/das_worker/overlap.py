@@ -42,7 +42,8 @@ class Runner(Protocol):
 
 
 class Overlap:
-    """Runs one part. It waits in the event loop, so coroutines run while it waits."""
+    """Runs one part. It waits in the event loop, so coroutines run while it waits. With `batchSize`, each of its items
+    is a batch, whose number is that of its first item."""
 
     def __init__(
         self, channel: Channel, state: State, head: MapHead, loop: asyncio.AbstractEventLoop, runner: Runner
@@ -50,6 +51,7 @@ class Overlap:
         self._channel, self._state, self._loop, self._runner = channel, state, loop, runner
         assert 'overlap' in head
         self._most = head['overlap']
+        self._size = head.get('batchSize', 1)
         self._tick_s = choose_tick_s(self._most)
         self._next, self._to = head['from'], head['to']
         self._arrived = self._next if head.get('base') is None else self._to
@@ -104,7 +106,9 @@ class Overlap:
         if self._state.records.size > RECORDED_BYTES_MAX:
             return 0
         running, started = len(self._running), len(self._unreported)
-        return min(self._arrived - self._next, self._most['runningMax'] - running, self._most['startedMax'] - started)
+        complete, rest = divmod(self._arrived - self._next, self._size)
+        complete += rest > 0 and self._arrived == self._to
+        return min(complete, self._most['runningMax'] - running, self._most['startedMax'] - started)
 
     def _receive(self, kind: str, payload: bytes) -> None:
         if kind == Message.PAGE:
@@ -112,7 +116,7 @@ class Overlap:
             self._runner.add_page(count, payload[4:])
             self._arrived += count
         elif kind == Message.INPUT_ENDED:
-            self._to = self._arrived
+            self._to = self._arrived - (self._arrived - self._next) % self._size
         elif kind == Message.REPLY and 'untilMs' in (reply := json.loads(payload)):
             self._asked -= 1
             if is_valid(reply):
@@ -121,7 +125,7 @@ class Overlap:
     def _start(self) -> None:
         item = Started(self._next)
         # The executor first halts the part, and then reads this number. So it knows each item that can still start.
-        self._state.view[3] = self._next + 1
+        end = self._state.view[3] = min(self._next + self._size, self._to)
         self._runner.allow_cpu(len(self._running) + 1)
         token = current.set(item)
         future = None if self._is_halted() else self._runner.start(self._next)
@@ -133,7 +137,7 @@ class Overlap:
         self._running[item] = future
         future.add_done_callback(self._wake)
         self._unreported.append(item)
-        self._next += 1
+        self._next = end
 
     def _collect(self) -> None:
         """Records the items that have ended, and gives up those that have exceeded a time limit."""
@@ -159,17 +163,20 @@ class Overlap:
         del self._running[item]
         item.outcome = outcome
         self._ended += 1
-        self._failed += outcome.is_failure
+        self._failed += outcome.failures
 
     def _report(self) -> None:
-        first, frames = self._next - len(self._unreported), []
+        first, frames = self._find_unreported(), []
         while self._unreported and (outcome := self._unreported[0].outcome):
             self._runner.forget(self._unreported.popleft().number)
             frames.append(outcome.frame)
         if frames:
             self._channel.send_frames(*frames)
-            self._state.records.forget(range(first, first + len(frames)))
-            self._state.view[0] = first + len(frames)
+            self._state.records.forget(range(first, self._find_unreported()))
+            self._state.view[0] = self._find_unreported()
+
+    def _find_unreported(self) -> int:
+        return self._unreported[0].number if self._unreported else self._next
 
     def _record_progress(self) -> None:
         # A thread that the script has started belongs to no item, so its progress counts for all.

@@ -26,6 +26,7 @@ from .output_folder import item_folder
 from .overlap import Overlap
 from .pairs import Pairs, PairsError
 from .script import is_async, wants_params
+from .script_batches import Batch, Outcomes, ScriptBatches, describe_thrown
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -54,6 +55,8 @@ def map_at_once(channel: Channel, code: Script | Command, state: State, head: Ma
     try:
         if isinstance(code, Command):
             runner = CommandItems(channel, code, head)
+        elif 'batchSize' in head:
+            runner = BatchItems(code, state, head, head['overlap']['runningMax'])
         else:
             runner = ScriptItems(code, state, head['overlap']['runningMax'], head['buckets'], head.get('base'))
     except TypeError as fault:
@@ -140,6 +143,9 @@ class ScriptItems:
         self._started[number] = (item, cleanup)
         # The task or thread of the item gets a copy of this context.
         item_folder.set(output.create(number, item) if output else None)
+        return self._start_call(number, item)
+
+    def _start_call(self, number: int, item: object) -> Running:
         if self._is_async:
             return self.loop.create_task(self._await(number, item))
         return run_in_thread(self.loop, self._threads, partial(self._call, number, item))
@@ -195,6 +201,50 @@ class ScriptItems:
     def forget(self, number: int) -> None:
         if number in self._started:
             self._started.pop(number)[1].close()
+
+
+class BatchItems(ScriptItems):
+    """Runs batches in place of items. The number of a batch is that of its first item."""
+
+    def __init__(self, script: Script, state: State, head: MapHead, threads: int) -> None:
+        super().__init__(script, state, threads, head['buckets'])
+        self._source = ScriptBatches(script, head)
+        self._batches: dict[int, Batch] = {}
+
+    def add_page(self, count: int, block: bytes) -> None:
+        self._source.add_page(count, block)
+
+    def start(self, number: int) -> Running:
+        batch = self._batches[number] = self._source.take(number)
+        if not batch.given:
+            return end_at_once(self.loop, self._record_all(batch.encode(None)))
+        return self._start_call(number, batch.given)
+
+    def _encode(self, number: int, item: object, value: object) -> Outcome:
+        try:
+            self._script.streams.check()
+            with self._encoding:
+                return self._record_all(self._batches[number].encode(value))
+        except BaseException as thrown:
+            return self._raise(number, item, thrown)
+
+    def _raise(self, number: int, item: object, thrown: BaseException) -> Outcome:
+        with self._encoding:
+            return self.fail(number, describe_thrown(thrown))
+
+    def fail(self, number: int, failure: JsonObject) -> Outcome:
+        with self._encoding:
+            # A batch that was given up can still end after it was reported.
+            batch = self._batches.get(number)
+            return self._record_all(batch.fail(failure)) if batch else Outcome(b'')
+
+    def forget(self, number: int) -> None:
+        del self._batches[number]
+
+    def _record_all(self, outcomes: Outcomes) -> Outcome:
+        for number, frame in outcomes.frames.items():
+            self._state.records.add(number, frame)
+        return Outcome(b''.join(outcomes.frames.values()), outcomes.failures)
 
 
 class CommandItems:

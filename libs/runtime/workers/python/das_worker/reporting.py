@@ -53,7 +53,7 @@ class Reporter:
         self.channel.send_frames(outcome.frame)
         self._advance()
         self.sent = self.at
-        self.failed += outcome.is_failure
+        self.failed += outcome.failures
         if self.failed >= self.failures_max:
             raise Full
 

@@ -10,6 +10,7 @@ const folder = locateFile('libs/runtime/workers/nodejs');
 const modules = [
   'main',
   'addons',
+  'batches',
   'channel',
   'clean-up',
   'compiler',

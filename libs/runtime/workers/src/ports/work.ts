@@ -67,6 +67,8 @@ export type Work =
       /** The worker then records each outcome before it goes on, and runs no item twice to find the cause of a failure. */
       readonly mayHaveEffects?: boolean | undefined;
       readonly overlap?: Overlap | undefined;
+      /** Set if one call of `map` gets an array of up to this many items. `overlap` and `startsAhead` then count calls. */
+      readonly batchSize?: number | undefined;
       readonly journal?: WorkerJournal | undefined;
       /** The first of the numbers that the running items of a command get as {%}. @default 1 */
       readonly jobSlot?: number | undefined;

@@ -68,7 +68,8 @@ export function toWorkHead(work: Work): WorkHead {
   if (kind === 'main') return { kind, ...head, hasInput: work.pages !== undefined };
   if (kind === 'split') return { kind, ...head, itemsMax: work.itemsMax };
   if (kind === 'reduce') return { kind, ...head };
-  const { buckets, runMs, startsAhead, overlap, journal, jobSlot, endsAtFailure, mayHaveEffects } = work;
+  const { buckets, runMs, startsAhead, overlap, batchSize, journal, jobSlot, endsAtFailure, mayHaveEffects } = work;
   const base = 'base' in work.items ? work.items.base : undefined;
-  return { kind, ...head, buckets, base, runMs, startsAhead, overlap, journal, jobSlot, endsAtFailure, mayHaveEffects };
+  const calls = { runMs, startsAhead, overlap, batchSize };
+  return { kind, ...head, ...calls, buckets, base, journal, jobSlot, endsAtFailure, mayHaveEffects };
 }

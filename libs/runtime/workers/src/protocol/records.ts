@@ -48,11 +48,17 @@ export async function replayRecords(records: Buffer, work: Work, sink: WorkSink)
   const { outcomes, pieces } = parseRecords(records, from);
   let gaps = 0;
   let hasPassedPieces = false;
-  for (let item = from; item < to && gaps < limits.itemsPerSlotMax; item += 1) {
+  const batchSize = work.kind === 'map' ? work.batchSize : undefined;
+  const gapsMax = batchSize === undefined ? limits.itemsPerSlotMax : limits.batchedItemsMax;
+  for (let item = from; item < to && gaps < gapsMax; item += 1) {
     const frame = outcomes.get(item);
     outcomes.delete(item);
-    if (frame !== undefined && (await replayFrame(frame, { ...work, range: { from: item, to: item + 1 } }, sink)))
+    const range = { from: item, to: Math.min(to, item + (batchSize ?? 1)) };
+    const next = frame && (await replayFrame(frame, { ...work, range }, sink));
+    if (next !== undefined) {
+      item = next - 1;
       continue;
+    }
     const own: Buffer[] | undefined = hasPassedPieces ? undefined : pieces.get(item);
     if (outcomes.size === 0 && own === undefined) return;
     gaps += 1;
@@ -69,10 +75,10 @@ function toInterrupted(pieces: readonly Buffer[] | undefined): ScriptFailure {
 
 const ignore = (): void => undefined;
 
-/** Resolves with false if the frame is invalid. */
-function replayFrame(frame: Frame, work: Work, sink: WorkSink): Promise<boolean> {
+/** Resolves with the item after those of the frame, or with undefined if the frame is invalid. */
+function replayFrame(frame: Frame, work: Work, sink: WorkSink): Promise<number | undefined> {
   return new Promise((resolve, reject) => {
-    const resume = (): void => resolve(true);
+    const resume = (): void => resolve(receiver.next);
     const controls = { confirmBlock: ignore, onAsked: ignore, onAnswered: ignore, pause: ignore, resume };
     const receiver = new RunReceiver(work, sink, controls);
     receiver.end.catch(reject);
@@ -80,7 +86,7 @@ function replayFrame(frame: Frame, work: Work, sink: WorkSink): Promise<boolean>
       receiver.handleFrame(frame);
       if (!receiver.paused) resume();
     } catch {
-      resolve(false);
+      resolve(undefined);
     }
   });
 }

@@ -43,6 +43,7 @@ const modules = [
   'outcomes',
   'reporting',
   'mapping',
+  'script_batches',
   'spill',
   'steps',
   'splitting',

@@ -115,34 +115,51 @@ def _run(
     try:
         with guard:
             function = load_function(function_text)
-            args, kwargs = _load_arguments(function, arguments) if isinstance(arguments, str) else (arguments, {})
-        changes = namespace.changes
-        stamps = watch.take_stamps() if watch.pool else None
-        if _streams:
-            _streams.enter_call(stream, index)
-        try:
-            with guard:
-                result = function(*args, **kwargs)
-        finally:
-            if stamps is not None:
-                watch.check(stamps)
-        if _streams and _streams.is_shared:
-            _streams.check(is_call=True)
-        if changes != namespace.changes:
-            raise DasError(SHARED_GLOBALS, hint='pass the values that change as arguments')
+            args, kwargs = load_arguments(function, arguments) if isinstance(arguments, str) else (arguments, {})
+        result = call_function(function, args, kwargs, guard, stream, index)
         if type(result) in PLAIN_TYPES and result.__sizeof__() < 64 and not pending:
             return result
-        outcome = _share_result(result) if _has_inbox() else encode_result(result)
+        outcome = encode_returned(result)
     except NotShared:
         return wire.SHARED_MARK
     except BaseException as error:
         if has_retry(error):
             raise
         outcome = wire.ERROR_MARK + encode_masked(describe(error, function, args, kwargs))
+    return add_report(outcome)
+
+
+def call_function(
+    function: Any, args: Any, kwargs: Any, guard: AbstractContextManager[None], stream: Stream, index: int
+) -> Any:
+    """Returns the result of a call, and raises its exception."""
+    changes = namespace.changes
+    stamps = watch.take_stamps() if watch.pool else None
+    if _streams:
+        _streams.enter_call(stream, index)
+    try:
+        with guard:
+            result = function(*args, **kwargs)
+    finally:
+        if stamps is not None:
+            watch.check(stamps)
+    if _streams and _streams.is_shared:
+        _streams.check(is_call=True)
+    if changes != namespace.changes:
+        raise DasError(SHARED_GLOBALS, hint='pass the values that change as arguments')
+    return result
+
+
+def encode_returned(result: object) -> str:
+    return _share_result(result) if _has_inbox() else encode_result(result)
+
+
+def add_report(outcome: str) -> str:
+    """Adds the warnings and the log records that wait for the caller."""
     return take_report(encode_error, encode_masked) + outcome if pending else outcome
 
 
-def _load_arguments(function: object, text: str) -> Any:
+def load_arguments(function: object, text: str) -> Any:
     if ',' in text and getattr(_unwrap(function), 'has_read_only_arrays', False):
         return wire.decode(text, _map_read_only)
     return wire.decode(text, _map_argument)

@@ -6,6 +6,8 @@ import { isFinal } from '../../fail.js';
 import type { CodeFacts } from '../../hints.js';
 import { runAsRepeat } from '../../is-repeat.js';
 import type { JobSource } from '../../job-source.js';
+import { isError } from '../../pool/error-values.js';
+import { type EncodedValue, decodeValue } from '../../pool/values.js';
 import type { PoolSubmitOptions, Settled } from '../../types.js';
 import { createProblem, describeFailure, localFields } from './local-replies.js';
 
@@ -16,9 +18,10 @@ export interface LocalPlan {
   readonly facts: CodeFacts;
   /** As in a cluster, only the repeats of items with effects are counted. */
   readonly hasEffects: boolean;
-  /** One function for each item. It resolves with a function that returns a new copy of the result. */
-  readonly items: readonly (() => Promise<() => unknown>)[];
-  readonly options: Pick<PoolSubmitOptions, 'name' | 'metadata' | 'retries' | 'tolerate'>;
+  readonly items: readonly EncodedValue[];
+  /** Makes one call. Resolves with the result or the error of each item. Without `batchSize`, it gets one item. */
+  readonly run: (items: readonly EncodedValue[]) => Promise<ReadonlyArray<EncodedValue | Error>>;
+  readonly options: Pick<PoolSubmitOptions, 'name' | 'metadata' | 'retries' | 'tolerate' | 'batchSize'>;
   readonly retry?: { readonly of: string; readonly kept: readonly (Outcome | undefined)[] };
 }
 
@@ -51,10 +54,11 @@ export class LocalJob implements JobSource {
   /** Runs the items until the job ends or is cancelled. Resolves with the ended job, and never fails. */
   async run(): Promise<JobView> {
     const { items, options, retry } = this.plan;
-    for (const [index, runItem] of items.entries()) {
-      if (this.#end !== undefined) break;
-      const outcome = retry?.kept[index] ?? (await this.#tryItem(runItem, index));
-      if (this.#end === undefined) this.#outcomes.push(outcome);
+    while (this.#outcomes.length < items.length && this.#end === undefined) {
+      const from = this.#outcomes.length;
+      const kept = retry?.kept[from];
+      const outcomes = kept ? [kept] : await this.#tryItems(from, this.#findCallEnd(from), 0);
+      if (this.#end === undefined) this.#outcomes.push(...outcomes);
       this.#notify();
     }
     const failures = this.#listFailures();
@@ -126,16 +130,34 @@ export class LocalJob implements JobSource {
     throw new TypeError(`job ${this.id} runs no command, so it has no output`);
   }
 
-  async #tryItem(runItem: LocalPlan['items'][number], item: number): Promise<Outcome> {
-    for (let failures = 0; ; failures++) {
-      if (failures === 1 && this.plan.hasEffects) this.#repeated++;
-      try {
-        return { read: await (failures > 0 || this.plan.retry ? runAsRepeat(runItem) : runItem()) };
-      } catch (thrown) {
-        const isLast = failures >= (this.plan.options.retries ?? jobDefaults.retries) || isFinal(thrown);
-        if (isLast || this.#end !== undefined) return { error: describeFailure(thrown, item) };
-      }
+  /** A batch ends before an item whose result a retry keeps. */
+  #findCallEnd(from: number): number {
+    const { items, options, retry } = this.plan;
+    const end = Math.min(items.length, from + (options.batchSize ?? 1));
+    let to = from + 1;
+    while (to < end && retry?.kept[to] === undefined) to++;
+    return to;
+  }
+
+  /** Runs the items in one call, and retries each failed item alone. `failures` is the number of their earlier tries. */
+  async #tryItems(from: number, to: number, failures: number): Promise<Outcome[]> {
+    const { items, options, retry, hasEffects } = this.plan;
+    const { retries = options.batchSize === undefined ? jobDefaults.retries : 0 } = options;
+    if (failures === 1 && hasEffects) this.#repeated++;
+    const run = () => this.plan.run(items.slice(from, to));
+    const results = await (failures > 0 || retry ? runAsRepeat(run) : run()).then(
+      (all) => all.map((one) => (isError(one) ? { thrown: one } : one)),
+      (thrown: unknown) => Array<{ thrown: unknown }>(to - from).fill({ thrown }),
+    );
+    const outcomes: Outcome[] = [];
+    for (const [at, result] of results.entries()) {
+      const item = from + at;
+      if (!('thrown' in result)) outcomes.push({ read: () => decodeValue(result, 'result') });
+      else if (failures >= retries || isFinal(result.thrown) || this.#end !== undefined)
+        outcomes.push({ error: describeFailure(result.thrown, item) });
+      else outcomes.push(...(await this.#tryItems(item, item + 1, failures + 1)));
     }
+    return outcomes;
   }
 
   async *#readOutcomes(signal: AbortSignal): AsyncGenerator<Settled<unknown>, void> {

@@ -2,11 +2,10 @@ import { createHash } from 'node:crypto';
 import { convertItems } from '../../items.js';
 import type { Job } from '../../job.js';
 import type { Submitter } from '../../pool/caller.js';
-import type { CapturedContext } from '../../pool/contexts.js';
 import { encodeItem } from '../../pool/job-items.js';
 import { captureContext } from '../../pool/job-values.js';
 import { checkSubmission, needsSandboxMessage } from '../../pool/pool-jobs.js';
-import { type EncodedValue, decodeValue, encodeValue } from '../../pool/values.js';
+import { type EncodedValue, encodeValue } from '../../pool/values.js';
 import type { PoolOptions, PoolSubmitOptions } from '../../types.js';
 import type { LocalCaller } from '../local-caller.js';
 import type { LocalConnection } from './local-connection.js';
@@ -32,7 +31,11 @@ export class LocalSubmitter implements Submitter {
         facts: { isSandboxed: true },
         hasEffects: this.pool.network === true || (this.pool.write ?? []).length > 0,
         options,
-        items: copies.map((copy) => () => this.#runItem(call, copy, context)),
+        items: copies,
+        run: async (batch: readonly EncodedValue[]) =>
+          given.batchSize === undefined
+            ? [await this.caller.runItem(call, batch[0]!, context)]
+            : this.caller.runBatch(call, batch, context),
       };
       const { id } = this.connection.startJob(
         plan,
@@ -45,11 +48,6 @@ export class LocalSubmitter implements Submitter {
 
   close(): Promise<void> {
     return Promise.resolve();
-  }
-
-  async #runItem(call: string, item: EncodedValue, context: CapturedContext | undefined): Promise<() => unknown> {
-    const result = await this.caller.runItem(call, item, context);
-    return () => decodeValue(result, 'result');
   }
 }
 

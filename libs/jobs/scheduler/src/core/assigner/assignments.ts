@@ -1,4 +1,4 @@
-import type { Assignment, JobSpec, TimeSlice } from '@das/contracts';
+import { type Assignment, type JobSpec, type TimeSlice, countRunningCalls } from '@das/contracts';
 import { canEndWith } from '../first-assignment.js';
 import { calculateGrownTargetMs, getCutConfig, toBudgetMs } from './capacity/budget.js';
 import { describeAdmission } from './conditions/quotas.js';
@@ -47,8 +47,9 @@ function createTimeSlice(state: AssignerState, job: TrackedJob, part: TrackedPar
   if (job.record.spec.options.itemsPerPart !== undefined) return undefined;
   const config = getCutConfig(state, job);
   const { firstMs, leastMs } = config;
-  const { itemsPerSlot } = job.record.spec.options;
-  const targetMs = calculateTargetMs({ itemsPerSlot, msPerItem: job.times.msPerItem }, config);
+  const { options } = job.record.spec;
+  const callMs = (job.times.msPerItem ?? 0) * (options.batchSize ?? 1);
+  const targetMs = calculateTargetMs({ itemsPerSlot: countRunningCalls(options), msPerItem: callMs }, config);
   const slots = Math.max(1, countUsableSlots(state, job));
   const partsMax = Math.min(restPartsPerSlot * slots, Math.max(2, Math.floor(restPartsMax / job.attempts.count)));
   // If a first part has a rest, its job is large enough for all slots.

@@ -80,7 +80,9 @@ export const mustRetryFirst = (job: TrackedJob): boolean =>
 
 function shouldFailFast({ results, record }: TrackedJob, failed: number): boolean {
   if (record.spec.command !== undefined && results.notRun < failFastThreshold) return false;
-  if (failed - results.inDoubt < failFastThreshold || results.committed > (record.kept ?? 0)) return false;
+  // One bad item can fail its whole batch, so the threshold counts calls.
+  const threshold = failFastThreshold * (record.spec.options.batchSize ?? 1);
+  if (failed - results.inDoubt < threshold || results.committed > (record.kept ?? 0)) return false;
   // The items of an open job are separate calls, so the first ones say nothing about the next. The same holds for the jobs that
   // share workers: an application submits them with tried code, and a file that begins with bad rows must not lose its good rows.
   if (getOpenInput(record.spec) !== undefined || record.spec.options.shareWorkers === true) return false;

@@ -1,5 +1,5 @@
 import * as fc from 'fast-check';
-import { updateItemCost, calculatePartItems, type CutInput } from './part-size.js';
+import { updateItemCost, calculateBatchedItems, calculatePartItems, type CutInput } from './part-size.js';
 import { defaultAssignerConfig as config } from './config.js';
 
 const input = (overrides: Partial<CutInput>): CutInput => ({
@@ -72,5 +72,19 @@ describe('updateItemCost', () => {
 
   it('soon forgets a first item whose time was mostly the start of its worker', () => {
     expect(updateItemCost({ msPerItem: 50, measuredItems: 1 }, 19, 0)).toBeCloseTo(2.5);
+  });
+});
+
+describe('calculateBatchedItems', () => {
+  it.each<[string, Partial<CutInput>, number]>([
+    ['starts with one batch', {}, 300],
+    ['aims at the target duration with full batches', { msPerItem: 1, measuredItems: 300 }, 900],
+    ['takes a full batch, regardless of its size', { bytesPerItem: 100_000 }, 300],
+    ['has a batch for each call that runs at once', { itemsPerSlot: 4 }, 1_200],
+    ['divides a small backlog into full batches', { burst: { ...burst, msPerItem: 0.1 }, remaining: 1_300 }, 600],
+    ['has the size that the user chose', { fixed: 600 }, 600],
+    ['ends with an incomplete batch', { remaining: 70 }, 70],
+  ])('%s', (_, overrides, items) => {
+    expect(calculateBatchedItems(input(overrides), config, 300)).toBe(items);
   });
 });

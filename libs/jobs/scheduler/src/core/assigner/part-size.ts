@@ -67,6 +67,22 @@ export function calculatePartItems(input: CutInput, config: CutConfig): number {
   return Math.max(1, Math.min(bound, input.fixed ?? rounds * itemsPerSlot));
 }
 
+/** Like {@link calculatePartItems}, but the part has only full batches, unless it takes all remaining items. */
+export function calculateBatchedItems(input: CutInput, config: CutConfig, batchSize: number): number {
+  const { remaining, msPerItem, burst, fixed } = input;
+  const ofBatches: CutInput = {
+    ...input,
+    remaining: Math.ceil(remaining / batchSize),
+    msPerItem: msPerItem && msPerItem * batchSize,
+    measuredItems: Math.ceil(input.measuredItems / batchSize),
+    bytesPerItem: input.bytesPerItem * batchSize,
+    fixed: fixed && Math.ceil(fixed / batchSize),
+    burst: burst && { ...burst, msPerItem: burst.msPerItem * batchSize },
+  };
+  const batches = calculatePartItems(ofBatches, { ...config, itemsMax: Math.floor(config.itemsMax / batchSize) });
+  return Math.min(remaining, batches * batchSize);
+}
+
 /**
  * If a slot runs several items at once, it is partly idle while the last items of a part end. So such a part should last for several rounds
  * of items, but not so long that its results are late (ms).

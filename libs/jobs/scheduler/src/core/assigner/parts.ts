@@ -2,6 +2,7 @@ import {
   type CommittedAttempt,
   type OpenPart,
   type Place,
+  countRunningItems,
   divideSlots,
   mayOverlap,
   toAttemptKey,
@@ -249,7 +250,7 @@ export function removeJob(state: AssignerState, id: JobId, now: number, stopping
 export function updateCounts(job: TrackedJob, finished: CommittedAttempt, isTypical: boolean): void {
   job.results.addCommit(finished);
   if (finished.kind === 'map' && isTypical)
-    job.times.add(finished.items, finished.busyMs, job.record.spec.options.itemsPerSlot);
+    job.times.add(finished.items, finished.busyMs, countRunningItems(job.record.spec.options));
   if (finished.sealed !== undefined) {
     job.record = { ...job.record, sealed: true, items: finished.sealed.items, state: 'running' };
   }

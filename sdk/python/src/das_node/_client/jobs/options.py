@@ -18,6 +18,10 @@ def check_keywords(keywords: Mapping[str, Any]) -> dict[str, Any]:
     """Returns the keywords that are not None. Raises `TypeError` for an unknown one, and `ValueError` for a wrong value."""
     known = [*Options.__annotations__, *FIELDS]
     for name in keywords:
+        if name == 'batch_size':
+            raise TypeError(
+                'batch_size changes the arguments of one function, so pass it to Cluster.map or Cluster.run'
+            )
         if name not in known:
             advice = ''.join(f'did you mean {similar!r}? ' for similar in get_close_matches(name, known, 1))
             raise TypeError(f'unexpected keyword argument {name!r}; {advice}help(das_node.Options) lists all')
@@ -27,6 +31,15 @@ def check_keywords(keywords: Mapping[str, Any]) -> dict[str, Any]:
     if given.get('retries', 0) < 0:
         raise ValueError('retries must not be negative')
     return given
+
+
+def check_batch_size(size: object) -> dict[str, int]:
+    """Returns the keyword, unless it is None. Raises `ValueError`. The cluster checks the upper limit."""
+    if size is None:
+        return {}
+    if type(size) is not int or size < 1:
+        raise ValueError(f'batch_size must be an integer greater than 0, not {size!r}')
+    return {'batch_size': size}
 
 
 def to_job_options(given: Mapping[str, Any]) -> dict[str, Any]:

@@ -27,14 +27,14 @@ from .surroundings import describe_surroundings
 
 PYTHON = '%d.%d' % sys.version_info[:2]
 INSTALLED = re.compile(r'(^|/)(node_modules|site-packages)/')
-ENTRY_TEXT = b"""from das_node._worker.imports import create_guard
-from das_node._worker.job import run_item
+ENTRY_TEXT = b"""from das_node._worker.batches import run_input
+from das_node._worker.imports import create_guard
 
 guard = create_guard()
 
 
 def map(item):
-    return run_item(item, guard)
+    return run_input(item, guard)
 """
 
 

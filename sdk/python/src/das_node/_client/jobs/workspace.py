@@ -26,14 +26,14 @@ from .options import merge_options
 from .process_context import ProcessContext, describe_process_context, read_process_context
 from .submission import Accepted, Part, attach_bundle, get_trace_headers, read_script, submit_job
 
-ENTRY_TEXT = b"""from das_node._worker.imports import install_finder
-from das_node._worker.job import run_item
+ENTRY_TEXT = b"""from das_node._worker.batches import run_input
+from das_node._worker.imports import install_finder
 
 install_finder()
 
 
 def map(item):
-    return run_item(item)
+    return run_input(item)
 """
 
 

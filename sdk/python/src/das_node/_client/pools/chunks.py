@@ -46,7 +46,8 @@ PER_CALL_KEYWORDS = frozenset(
 def count_probes(total: int | None, slots: int, keywords: Mapping[str, Any]) -> int | None:
     """Returns how many calls of a map measure the time of a call, or None if the map needs an item for each call."""
     probes = max(PROBES_MIN, 4 * slots)
-    return probes if (total or 0) > 2 * probes and PER_CALL_KEYWORDS.isdisjoint(keywords) else None
+    needs_items = 'batch_size' in keywords or not PER_CALL_KEYWORDS.isdisjoint(keywords)
+    return probes if (total or 0) > 2 * probes and not needs_items else None
 
 
 def is_plain_block(rows: Rows) -> bool:

@@ -61,7 +61,7 @@ class Feeder:
         self._calls_max, self._bytes_max = ahead
         self._is_default_limit = ahead == (AHEAD_CALLS, AHEAD_BYTES)
         # Large arguments are in the cluster, not in memory. So their size must not leave slots without work.
-        self._calls_min = 2 * pool.launcher.slots
+        self._calls_min = 2 * max(pool.launcher.slots, 1) * (pool.launcher.batch_size or 1)
         self._released = 0
         # The bytes of the calls that have an item for themselves.
         self._sizes: dict[int, int] = {}
@@ -94,7 +94,10 @@ class Feeder:
         while not self.tally.is_abandoned and (group := self._read_group(GROUP_CALLS if self._is_static else 1)):
             self.pool.add([call for call in group if call.item or is_block(call)])
             if may_pause and time.monotonic() > turn_end and not self.tally.outcomes.empty():
-                return
+                break
+        # The cluster holds back an incomplete batch until the job has all its items.
+        if self.is_exhausted and self.pool.launcher.batch_size:
+            self.pool.close()
 
     def _read_group(self, size: int) -> list[Call]:
         """Returns the next calls for which there is room. A single call that has no item has failed already."""

@@ -49,6 +49,7 @@ class Launcher:
         # The keywords that the caller has given. `mode` adds them to each job.
         self.keywords = keywords
         self.max_workers: int | None = keywords.get('max_workers')
+        self.batch_size: int | None = keywords.get('batch_size')
         self._id = os.urandom(8).hex()
         self._trace: Mapping[str, str] = {}
         self._moment: Moment | None = None

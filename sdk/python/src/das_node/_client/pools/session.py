@@ -71,6 +71,7 @@ class Session:
         self._cursor = ''
         self._socket: socket.socket | None = None
         self._is_closed = False
+        self._is_sealed = False
         self._closing = threading.Lock()
         self._watcher = Watcher(self._connection, job.view, self._was_active)
         self._thread = threading.Thread(target=self._follow, name='das-results', daemon=True)
@@ -80,7 +81,7 @@ class Session:
     def is_usable(self) -> bool:
         """Whether new calls may go to this session."""
         is_retired = self._count >= RETIRE_CALLS and time.monotonic() - self._began >= RETIRE_AGE
-        return not (self.end or self.has_orphans or self._is_closed or is_retired)
+        return not (self.end or self.has_orphans or self._is_closed or self._is_sealed or is_retired)
 
     def send(self, calls: Sequence[Call]) -> None:
         """Adds calls to the job. If this raises, the session must not get further calls."""
@@ -114,6 +115,16 @@ class Session:
     def take_unconfirmed(self) -> list[Call]:
         """Removes and returns the calls of a `send` that has raised."""
         return self.take(lambda number, call: number >= self._count)
+
+    def seal(self) -> None:
+        """Tells the cluster that no call follows, so that it starts an incomplete batch. The outcomes still arrive."""
+        if self._is_sealed:
+            return
+        self._is_sealed = True
+        headers = self._manifest.headers if self._manifest else {}
+        # After an error, the stream of the outcomes reports the end of the job or of the connection.
+        with suppress(DasError), retry_while(lambda: self.end is None and not self._is_closed):
+            self._connection.request('POST', f'/v1/jobs/{self.job}/seal?items={self._count}', headers=headers)
 
     def close(self) -> None:
         """Ends the job. If it still runs calls, they are stopped."""

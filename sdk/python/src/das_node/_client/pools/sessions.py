@@ -89,7 +89,13 @@ class Sessions:
                 put_back(mark_repeats(session.take()))
             elif session.end:
                 fail_all(session.take(), session.end)
-            if not session.calls and not (session is self._current and session.is_usable and expects_calls()):
+            if session.calls and not self._launcher.batch_size:
+                continue
+            if session is self._current and session.is_usable and expects_calls():
+                continue
+            if session.calls:
+                session.seal()
+            else:
                 session.close()
                 session.join()
                 self.all.remove(session)

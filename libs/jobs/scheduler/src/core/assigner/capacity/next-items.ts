@@ -1,9 +1,9 @@
-import { findPlace, getOpenInput } from '@das/contracts';
+import { countRunningCalls, countRunningItems, countStartableItems, findPlace, getOpenInput } from '@das/contracts';
 import { canStopBetweenItems } from '../assignments.js';
 import { countQuotaItemsMax } from '../conditions/quotas.js';
 import { countUsableSlots } from '../conditions/usable-slots.js';
 import type { Source } from '../extension.js';
-import { type CutInput, calculatePartItems } from '../part-size.js';
+import { type CutInput, calculateBatchedItems, calculatePartItems } from '../part-size.js';
 import type { AssignerState } from '../state.js';
 import type { TrackedJob } from '../tracker/tracked-job.js';
 import type { TrackedNode } from '../tracker/tracked-node.js';
@@ -18,10 +18,11 @@ export function countNextItems(
 ): number {
   const { record } = job;
   if (findPlace(record) !== undefined) return 1;
-  const { itemsPerPart, itemsPerSlot } = record.spec.options;
+  const { options } = record.spec;
+  const { itemsPerPart, batchSize } = options;
   const { pace = 1, startsSlowly = false } = job.extension?.describeNode(node) ?? {};
   const input = {
-    remaining: record.items - record.cut,
+    remaining: countStartableItems(record),
     // A slow node gets a smaller share of the last items, so that it ends with the other nodes.
     slots: countUsableSlots(state, job) / pace,
     openParts: job.parts.size,
@@ -29,12 +30,13 @@ export function countNextItems(
     measuredItems: job.times.measuredItems,
     bytesPerItem: job.input.bytesPerItem,
     canStop: canStopBetweenItems(record.spec),
-    fixed: itemsPerPart ?? (startsSlowly ? (itemsPerSlot ?? 1) : undefined),
-    itemsPerSlot,
+    fixed: itemsPerPart ?? (startsSlowly ? countRunningItems(options) : undefined),
+    itemsPerSlot: countRunningCalls(options),
     burst: describeBurst(state, job),
   };
   const config = (source === 'extra' ? getExtraCutConfig : getGrownCutConfig)(state, job);
-  return Math.min(calculatePartItems(input, config), countQuotaItemsMax(job));
+  const items = batchSize === undefined ? calculatePartItems(input, config) : calculateBatchedItems(input, config, batchSize);
+  return Math.min(items, countQuotaItemsMax(job));
 }
 
 /** A job that is not open has one burst at most, at its start. */

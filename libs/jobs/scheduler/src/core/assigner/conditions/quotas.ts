@@ -13,7 +13,7 @@ const partSpanMs = 250;
 /** The items of such a part overlap, so it must last longer than they do. Otherwise the slots would limit the rate. */
 const overlapSpanMs = 5_000;
 
-const getCallItems = ({ record }: TrackedJob): number => (record.spec.options as { batchSize?: number }).batchSize ?? 1;
+const getCallItems = ({ record }: TrackedJob): number => record.spec.options.batchSize ?? 1;
 const countCalls = (job: TrackedJob, { from, to }: { from: number; to: number }): number =>
   Math.ceil((to - from) / getCallItems(job));
 

@@ -1,4 +1,4 @@
-import { type JobSpec, findLine, getOwner } from '@das/contracts';
+import { type JobSpec, countStartableItems, findLine, getOwner } from '@das/contracts';
 import type { JobId } from '@das/kernel';
 import { findClosedQuota } from './quotas.js';
 import { getAttemptsMax, needsJobSlots, updateWorkersPerSlot } from './usable-slots.js';
@@ -165,6 +165,6 @@ export const hasWork = (job: TrackedJob, now: number): boolean =>
 
 /** Returns whether a new part can be cut from the remaining items. */
 export function canCut(job: TrackedJob): boolean {
-  const { cut, items, state } = job.record;
-  return cut < items && (state === 'running' || state === 'splitting') && !mustRetryFirst(job);
+  const { state } = job.record;
+  return countStartableItems(job.record) > 0 && (state === 'running' || state === 'splitting') && !mustRetryFirst(job);
 }

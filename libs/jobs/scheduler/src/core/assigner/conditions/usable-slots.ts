@@ -44,9 +44,9 @@ const rateMargin = 0.95;
 
 /** Returns how many slots the rate of the job can keep busy (Little's law). Further slots would only wait for their start times. */
 function countRateSlots({ record: { spec, state }, times: { msPerItem = 0 }, progress }: TrackedJob): number {
-  const { rate, itemsPerSlot = 1 } = spec.options;
+  const { rate, itemsPerSlot = 1, batchSize = 1 } = spec.options;
   if (rate === undefined || (state !== 'running' && state !== 'splitting')) return Number.POSITIVE_INFINITY;
-  const slotMs = Math.max(msPerItem, (progress.slowAttempts.peek()?.itemMs ?? rateItemMs) / itemsPerSlot);
+  const slotMs = Math.max(msPerItem * batchSize, (progress.slowAttempts.peek()?.itemMs ?? rateItemMs) / itemsPerSlot);
   return Math.ceil((rateMargin * slotMs) / calculateStartGapMs(rate)) + (state === 'splitting' ? 1 : 0);
 }
 
