@@ -45,7 +45,7 @@ function describeCase({ name, seconds }) {
 }
 
 /** The peers get a server of their own, with the settings of the cluster's. */
-async function withPostgres(place, use) {
+export async function withPostgres(place, use) {
   const postgres = await startPostgres({ dir: join(place.cwd, 'peers-postgres') }, place.signal);
   return use({ ...place, env: { ...place.env, POSTGRES_URL: postgres.url } }).finally(() => postgres.stop());
 }
