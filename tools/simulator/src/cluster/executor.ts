@@ -8,6 +8,7 @@ import {
   type stopAttempts,
   type jobEnded,
   Fault,
+  knownNewOptions,
   stopGraceMs,
 } from '@das/contracts';
 import {
@@ -230,6 +231,7 @@ export class Executor {
       draining,
       ...this.#lister.list(attempts),
       rssBytes: 0,
+      newOptions: knownNewOptions,
       workers: slots,
     });
   }

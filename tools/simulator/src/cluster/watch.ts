@@ -29,6 +29,8 @@ export class Watch {
   extrasMax = 0;
   /** The highest number of items that a node has run in places at the same time. */
   placedMax = 0;
+  /** The times at which items have started under the rate of a quota. */
+  readonly limitedStarts: number[] = [];
 
   /** Attempts that each executor process has started. */
   readonly #started = new WeakMap<Process, Set<string>>();

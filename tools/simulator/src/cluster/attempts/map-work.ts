@@ -11,6 +11,7 @@ import {
 import type { Output } from '../site/part-records.js';
 import type { AttemptRun, Work } from './attempt-run.js';
 import { runsRemotely } from './remote-attempt.js';
+import { waitForStart } from './start-time.js';
 import {
   chooseBucket,
   encodeText,
@@ -97,6 +98,10 @@ export class MapWork implements Work {
   }
 
   #work(): void {
+    waitForStart(this.run, () => this.#runItems());
+  }
+
+  #runItems(): void {
     const { assignment, plan } = this.run;
     const { from, to, tries } = assignment;
     const runMs = findTimeSlice(assignment)?.runMs ?? Number.POSITIVE_INFINITY;
