@@ -1,4 +1,4 @@
-import { getOpenInput } from '@das/contracts';
+import { countUsedRetries, getOpenInput } from '@das/contracts';
 import type { WorkerSetup } from '@das/environments';
 import { type LanguageBinding, type ScriptFailure, sharedIdleMs } from '@das/workers';
 import type { AttemptTask } from './parts/part-context.js';
@@ -19,7 +19,7 @@ export const toBinding = (
   owner: spec.owner,
   keepMs: spec.workerKey === undefined ? getOpenInput(spec)?.idleMs : sharedIdleMs,
   // Only a failure in a reused worker causes a try beyond the retries of the job.
-  needsNewWorker: assignment.tries > spec.options.retries,
+  needsNewWorker: countUsedRetries(assignment) > spec.options.retries,
   onRestarts: (cause) => logs.warnOfRestarts(assignment.job, cause),
   // The worker of an attempt without a slot is as large as any other.
   share: Math.min(1, assignment.slots || 1),

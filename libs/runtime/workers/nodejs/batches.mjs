@@ -7,6 +7,7 @@ import { beginSlice, flushChars, getFailuresMax, loopMs, nextIteration } from '.
 import { createFailureFrame, createPairsFrame, createResultFrame, textOf } from './outcomes.mjs';
 import { Overlap } from './overlap.mjs';
 import { Pairs, PairsError } from './pairs.mjs';
+import { weighFailure } from './retrying.mjs';
 import { mustSettle } from './script.mjs';
 
 /** Runs a `map` part in batches. Returns the content of the message `ended`. @throws Missing; Closed. */
@@ -88,7 +89,7 @@ class Outcomes {
 
   addFailure(item, failure) {
     const isUnreadable = item instanceof Unreadable;
-    this.#failures += 1;
+    this.#failures += isUnreadable ? 1 : weighFailure(failure);
     this.addFrame(
       createFailureFrame(this.at, isUnreadable ? item.failure : failure, isUnreadable ? item.text : textOf(item)),
     );

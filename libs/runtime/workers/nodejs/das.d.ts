@@ -39,10 +39,14 @@ declare module 'das' {
 
   /** The item fails, and is not tried again. */
   export class Fail extends Error {}
-  /** The item fails, and is tried again after `after` seconds if it has retries left. */
+  /** The item fails, and is tried again after `after` seconds if it has retries left. With `pause`, its quota waits too, and no retry is used. */
   export class Retry extends Error {
-    constructor(message?: string, options?: { readonly after?: number; readonly cause?: unknown });
+    constructor(
+      message?: string,
+      options?: { readonly after?: number; readonly pause?: boolean; readonly cause?: unknown },
+    );
     readonly after: number | undefined;
+    readonly pause: boolean;
   }
   export class LockError extends Error {}
   export class LockTimeout extends LockError {}

@@ -8,6 +8,7 @@ import { chooseCoding } from './exact.mjs';
 import { describe, scrub } from './failures.mjs';
 import { createFailureFrame, createPairsFrame, createResultFrame, textOf } from './outcomes.mjs';
 import { Pairs, PairsError, joinBuckets } from './pairs.mjs';
+import { weighFailure } from './retrying.mjs';
 import { mustSettle } from './script.mjs';
 
 const failuresMax = 20;
@@ -236,7 +237,7 @@ export class Mapper {
   /** @throws Full after too many failures. */
   async #failWith(failure, text) {
     await this.#send(createFailureFrame(this.at, failure, text));
-    this.#failed += 1;
+    this.#failed += weighFailure(failure);
     if (this.#failed >= this.failuresMax) throw new Full();
   }
 }

@@ -7,6 +7,7 @@ import { createFailureFrame, createPairsFrame, createResultFrame, textOf } from 
 import { LeftFiles } from './output-folder.mjs';
 import { Overlap } from './overlap.mjs';
 import { Pairs, PairsError } from './pairs.mjs';
+import { weighFailure } from './retrying.mjs';
 import { collected, isGenerator } from './script.mjs';
 
 /** Runs a `map` part with several items at once. Returns the content of the message `ended`. @throws Missing; Closed. */
@@ -65,7 +66,8 @@ export class ScriptItems {
     }
     if (this.files !== undefined) item = this.files.open(number, item);
     const removeFile = this.files?.keepLast();
-    const fail = (failure) => toOutcome(number, createFailureFrame(number, failure, textOf(item)), 1);
+    const fail = (failure) =>
+      toOutcome(number, createFailureFrame(number, failure, textOf(item)), weighFailure(failure));
     const run = async () => {
       try {
         return toOutcome(number, await this.#map(item), 0);

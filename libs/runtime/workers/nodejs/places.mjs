@@ -1,6 +1,6 @@
 /** Runs single items of several jobs at once, and reports each as soon as it has ended. */
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { Closed, createFrame, createItemFrame, messages } from './channel.mjs';
+import { Closed, createFrame, createItemFrame, isValid, messages } from './channel.mjs';
 import { ItemTimer, chooseTickMs } from './item-timer.mjs';
 import { Locks } from './locks.mjs';
 import { loopMs, nextIteration } from './mapping.mjs';
@@ -53,15 +53,21 @@ class PlacedItem {
   /** Also carries the requests for objects. */
   get locks() {
     if (this.#locks !== undefined) return this.#locks;
-    const channel = this.#channel.forItem(this.head.id);
-    const ask = (question) => {
-      const { answered, drop } = channel.ask(question);
-      this.waits += 1;
-      return { answered: answered.finally(() => (this.waits -= 1)), drop };
-    };
-    this.#locks = new Locks({ ...channel, ask }, () => {});
+    const ask = (question) => this.#ask(question);
+    this.#locks = new Locks({ ...this.#channel.forItem(this.head.id), ask }, () => {});
     if (!this.hasEnded) this.#locks.begin(false);
     return this.#locks;
+  }
+
+  #ask(question) {
+    const { answered, drop } = this.#channel.forItem(this.head.id).ask(question);
+    this.waits += 1;
+    return { answered: answered.finally(() => (this.waits -= 1)), drop };
+  }
+
+  /** Resolves when the rates of its job let the item start. */
+  async waitForStart() {
+    while (!isValid(await this.#ask({ op: 'start' }).answered));
   }
 
   print(fd, bytes) {
@@ -188,6 +194,8 @@ export class Places {
       if (line !== undefined) items.addPage(1, Buffer.from(line));
       const { run, fail } = items.prepare(from);
       item.fail = fail;
+      if (item.head.needsStart) await item.waitForStart();
+      if (item.hasEnded) return;
       this.#end(item, (await run()).frames.get(from));
     } catch (thrown) {
       if (!(thrown instanceof Missing)) throw thrown;

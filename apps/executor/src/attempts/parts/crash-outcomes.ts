@@ -1,5 +1,5 @@
 /* Explains why a worker has exited. The core then decides which items fail. */
-import { type Failure, type ItemFailure, mayRunAgain } from '@das/contracts';
+import { type Failure, type ItemFailure, countUsedRetries, mayRunAgain } from '@das/contracts';
 import {
   type EndedRun,
   type Interruption,
@@ -110,7 +110,7 @@ export function withNewWorkerRetry<F extends Pick<ItemFailure, 'message' | 'retr
   failure: F,
 ): F {
   const { run, spec, assignment } = context;
-  const isLastTry = assignment.tries >= spec.options.retries;
+  const isLastTry = countUsedRetries(assignment) >= spec.options.retries;
   const isFree = run.hasReusedWorker && mayRunAgain({ mayHaveEffects: context.mayHaveEffects() });
   return isFree && isLastTry && failure.retry !== false ? { ...failure, retry: 'newWorker' } : failure;
 }

@@ -11,6 +11,8 @@ const rateCheckMs = 2_000;
 interface Reservation {
   /** Start times on the monotonic clock (ms). */
   readonly times: readonly number[];
+  /** If a slow rate has left times out, the request for these should be repeated then. */
+  readonly retryAtMs: number;
   readonly rateRevision: number;
 }
 
@@ -40,8 +42,8 @@ export class StartTimes {
     this.#roundTripMs = receivedMs - sentMs;
     // The store has read its clock between request and reply. An earlier estimate stays if it fits, so a late reply shifts no start.
     this.#offsetMs = Math.min(Math.max(this.#offsetMs, body.now - receivedMs), body.now - sentMs);
-    const times = Array.from({ length: count }, (_, i) => body.firstAt + i * body.gapMs - this.#offsetMs);
-    return { times, rateRevision: body.rateRevision };
+    const times = Array.from({ length: body.count ?? count }, (_, i) => body.firstAt + i * body.gapMs - this.#offsetMs);
+    return { times, retryAtMs: body.firstAt - this.#offsetMs, rateRevision: body.rateRevision };
   }
 }
 
@@ -61,7 +63,7 @@ export class StartPermits {
 
   /** Resolves at the next start time of the job. @throws StoppedError; Fault if the job no longer exists. */
   async wait(): Promise<StartPermit> {
-    const { atMs, rateRevision } = await this.#takeStart(undefined);
+    const { atMs, isReserved, rateRevision } = await this.#takeStart(undefined);
     const { clock } = this.times;
     // The reply to a check must arrive before the start time, so the last interval has no check.
     while (atMs - clock.monotonic() > 2 * rateCheckMs && !this.signal.aborted) {
@@ -72,6 +74,7 @@ export class StartPermits {
     while (clock.monotonic() < atMs && !this.signal.aborted)
       await sleep(clock, Math.ceil(atMs - clock.monotonic()), this.signal);
     if (this.signal.aborted) throw new StoppedError();
+    if (!isReserved) return this.wait();
     return { untilMs: clock.now() + atMs - clock.monotonic() + startToleranceMs };
   }
 
@@ -81,8 +84,12 @@ export class StartPermits {
     return (await this.#check).rateRevision;
   }
 
-  async #reserve(count: number): Promise<Array<{ atMs: number; rateRevision: number }>> {
-    const { times, rateRevision } = await this.times.reserve(this.job, count, this.signal);
-    return times.map((atMs) => ({ atMs, rateRevision }));
+  async #reserve(count: number): Promise<Array<{ atMs: number; isReserved: boolean; rateRevision: number }>> {
+    const { times, retryAtMs, rateRevision } = await this.times.reserve(this.job, count, this.signal);
+    return Array.from({ length: count }, (_, i) => ({
+      atMs: times[i] ?? retryAtMs,
+      isReserved: i < times.length,
+      rateRevision,
+    }));
   }
 }

@@ -5,6 +5,7 @@ import {
   type JobSpec,
   calculateStartGapMs,
   countRunningCalls,
+  countUsedRetries,
   startLimits,
   listBlocks,
   findPlace,
@@ -36,8 +37,8 @@ const describeAttempt = (spec: JobSpec, part: Assignment) => ({
   job: part.job,
   context: toScriptContext(spec.options),
   part: part.part,
-  // A failed item is retried as a new part, and the attempts of the new part start at 1 again. `tries` counts the earlier parts.
-  attempt: part.tries + part.attempt,
+  // A failed item is retried as a new part, and the attempts of the new part start at 1 again. A pause does not count.
+  attempt: countUsedRetries(part) + part.attempt,
   // The items of a job that continues another one may have run in that job.
   isRepeat: part.isRepeat ?? (spec.retry !== undefined || spec.options.resume === true || undefined),
 });
@@ -50,6 +51,7 @@ export const toPlacedWork = (spec: JobSpec, part: Assignment, page: Page | undef
   line: page && Buffer.from(page.raw.buffer, page.raw.byteOffset, page.raw.length).toString(),
   base: spec.input.kind === 'range' ? spec.input.from : undefined,
   runningMax: part.place?.perWorker ?? 1,
+  needsStart: part.startGapMs === undefined ? undefined : true,
   timeoutMs: spec.options.timeoutMs,
   wallMs: spec.options.limits?.wallMs,
 });
@@ -72,12 +74,12 @@ export function toWork(spec: JobSpec, part: Assignment, inputs: Inputs): Work {
         items: toItems(spec, inputs.pages),
         mayHaveEffects: inputs.mayHaveEffects,
         runMs: inputs.endsAfterItem === true ? 0 : findTimeSlice(part)?.runMs,
-        overlap: isAlone(spec, part) ? undefined : toOverlap(spec.options),
+        overlap: isAlone(spec, part) ? undefined : toOverlap(spec.options, part),
         batchSize: spec.options.batchSize,
         journal: inputs.journal,
         jobSlot: part.jobSlot && (part.jobSlot - 1) * (spec.options.itemsPerSlot ?? 1) + 1,
         endsAtFailure: spec.options.halt !== undefined || undefined,
-        startsAhead: countStartsAhead(spec.options.rate),
+        startsAhead: countStartsAhead(spec.options, part),
       };
     case 'split':
       return {
@@ -104,20 +106,22 @@ export function toWork(spec: JobSpec, part: Assignment, inputs: Inputs): Work {
 /** A worker may wait for the start times of this duration (ms). It covers a request to the store, and leaves starts for other workers. */
 const startsAheadMs = 100;
 
-const countStartsAhead = (rate: string | undefined): number | undefined =>
-  rate === undefined ? undefined : Math.min(startLimits.countMax, Math.ceil(startsAheadMs / calculateStartGapMs(rate)));
+function countStartsAhead({ rate }: JobSpec['options'], { startGapMs = 0 }: Assignment): number | undefined {
+  const gapMs = Math.max(startGapMs, rate === undefined ? 0 : calculateStartGapMs(rate));
+  return gapMs === 0 ? undefined : Math.min(startLimits.countMax, Math.ceil(startsAheadMs / gapMs));
+}
 
 /** An item that could have had a place keeps its locks when it gets a worker to itself, as after a crash. */
 const isAlone = (spec: JobSpec, { from, to, items }: Assignment): boolean =>
   to - from === 1 && items !== undefined && !spec.command && findPlace({ spec, sealed: true, items }) !== undefined;
 
-function toOverlap(options: JobSpec['options']): Overlap | undefined {
+function toOverlap(options: JobSpec['options'], { itemsAtOnce = Infinity }: Assignment): Overlap | undefined {
   const { itemsPerSlot = 1, timeoutMs, limits: own } = options;
   if (itemsPerSlot === 1) return undefined;
   // Results wait in the worker until all earlier items have ended, so their number is limited.
   const startedMax = Math.min(startedItemsMax, countRunningCalls({ ...options, itemsPerSlot: 8 * itemsPerSlot }));
   return {
-    runningMax: countRunningCalls(options),
+    runningMax: Math.min(itemsAtOnce, countRunningCalls(options)),
     startedMax,
     timeoutMs,
     wallMs: own?.wallMs,

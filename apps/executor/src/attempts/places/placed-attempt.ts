@@ -1,4 +1,4 @@
-import { type Assignment, type JobSpec, isSandboxed } from '@das/contracts';
+import { type Assignment, type JobSpec, countUsedRetries, isSandboxed } from '@das/contracts';
 import { type SecretMask, type Slot, type WorkerSetup, noMask } from '@das/environments';
 import { type Commit, withNeighbourHint } from '@das/executor-core';
 import { drainEventLoop } from '@das/sandbox';
@@ -27,8 +27,12 @@ import type { Request, SharedWorker } from './shared-worker.js';
 const noSetup: WorkerSetup = { binding: {}, script: {}, mask: noMask };
 
 /** Returns whether an attempt shares its worker. A command has its own processes, and a try beyond the retries needs a new worker. */
-export const takesPlace = (spec: JobSpec, { place, tries, from, to }: Assignment): boolean =>
-  place !== undefined && to - from === 1 && isSandboxed(spec) && !spec.command && tries <= spec.options.retries;
+export const takesPlace = (spec: JobSpec, { place, from, to, ...part }: Assignment): boolean =>
+  place !== undefined &&
+  to - from === 1 &&
+  isSandboxed(spec) &&
+  !spec.command &&
+  countUsedRetries(part) <= spec.options.retries;
 
 /** One run of a single item, in a worker that also runs the items of other jobs. It never stops that worker itself. */
 export class PlacedAttempt implements OpenAttempt, RunState {
@@ -162,7 +166,7 @@ export class PlacedAttempt implements OpenAttempt, RunState {
 
   /** A retry must not start next to the old run, which ends only with its worker. */
   async #waitBeforeRetry({ request: { failures } }: Commit): Promise<void> {
-    const hasRetries = this.assignment.tries < this.spec.options.retries;
+    const hasRetries = countUsedRetries(this.assignment) < this.spec.options.retries;
     if (!failures.some(({ retry }) => retry === 'newWorker' || (hasRetries && retry !== false))) return;
     await Promise.race([this.worker?.gone, new Promise<void>((resolve) => (this.#onCut = resolve))]);
     await this.#waitIfLast();

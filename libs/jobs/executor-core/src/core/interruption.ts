@@ -5,6 +5,7 @@ import {
   type Range,
   type UnfinishedRange,
   batchFailuresMax,
+  countUsedRetries,
   limits,
   mayRunAgain,
   nameItem,
@@ -107,10 +108,11 @@ export function toStoppedOutcome(run: EndedRun): PartOutcome {
  * not fit into the failures of their commit. Each retry runs alone, so that one item cannot use up the retries of the others.
  */
 export function checkRetry(
-  { from, to, tries }: Range & { readonly tries: number },
+  { from, to, ...part }: Range & { readonly tries: number; readonly pauses?: number | undefined },
   { retries, mayHaveEffects }: { readonly retries: number; readonly mayHaveEffects: boolean },
 ): PartOutcome | undefined {
   const range = { from, to };
+  const tries = countUsedRetries(part);
   if (mayRunAgain({ mayHaveEffects, isRequested: tries <= retries }))
     return tries === 0 || to - from === 1
       ? undefined

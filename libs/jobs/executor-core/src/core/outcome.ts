@@ -166,6 +166,7 @@ export function findKeptAttempt(divided: Assignment, { commit, reply }: CommitRe
   const { kept, node } = commit.request;
   if (kept === undefined || divided.kind !== 'map') return undefined;
   const { job, generation, kind, tries, isRepeat, items, slots, isExtra, gpus, jobSlot, mayEndJob } = divided;
+  const { pauses, itemsAtOnce, startGapMs } = divided;
   const occupied = { slots, ...(isExtra === true && { isExtra }), gpus, jobSlot };
   const timeSlice = divided.isSpeculative === true ? undefined : divided.timeSlice;
   const part = formatPartId(kind, kept.from, kept.to, tries);
@@ -182,6 +183,9 @@ export function findKeptAttempt(divided: Assignment, { commit, reply }: CommitRe
     isRepeat,
     items,
     ...occupied,
+    pauses,
+    itemsAtOnce,
+    startGapMs,
     mayEndJob,
     timeSlice,
   };

@@ -26,9 +26,9 @@ export function isRetried({ retries }: JobFacts, part: StoredPart, { retry }: It
 export function createChildren(job: JobFacts, part: StoredPart, request: CommitRequest, now: number): StoredPart[] {
   const again = request.failures.filter((failure) => isRetried(job, part, failure));
   return [
-    ...again.map(({ item, retry }) => {
+    ...joinPauses(again).map(({ from, to, retry }) => {
       const pauses = (part.pauses ?? 0) + Number(typeof retry === 'object');
-      const child = { ...createPart(part.kind, item, item + 1, part.tries + 1, request.node), pauses };
+      const child = { ...createPart(part.kind, from, to, part.tries + 1, request.node), pauses };
       const pauseMs = getPauseMs(job, child, retry, `${request.attempt.job} ${child.part}`);
       return {
         ...child,
@@ -42,6 +42,18 @@ export function createChildren(job: JobFacts, part: StoredPart, request: CommitR
       range.begun === 'failed' ? createFailedRest(job, part, request, range) : createRest(part, request, range),
     ),
   ];
+}
+
+/** Neighbours that have asked for the same pause stay in one part, so that a batch runs as a batch again. */
+function joinPauses(failures: readonly ItemFailure[]): Array<Range & Pick<ItemFailure, 'retry'>> {
+  const ranges: Array<{ from: number; to: number; retry: ItemFailure['retry'] }> = [];
+  for (const { item, retry } of failures) {
+    const last = ranges.at(-1);
+    const isSame = typeof retry === 'object' && typeof last?.retry === 'object' && last.retry.pauseMs === retry.pauseMs;
+    if (isSame && last.to === item) last.to += 1;
+    else ranges.push({ from: item, to: item + 1, retry });
+  }
+  return ranges;
 }
 
 /** A pause of a quota without a duration begins like the second retry, because the first retry has no pause. */

@@ -10,8 +10,8 @@ from typing_extensions import NotRequired as Opt
 InspectHead = TypedDict('InspectHead', {'codeFolder': Opt[str], 'filename': str, 'folder': Opt[str],
     'language': Literal['command', 'javascript', 'python'], 'text': str})
 PlaceHead = TypedDict('PlaceHead', {'attempt': int, 'base': Opt[int], 'context': Opt[dict[str, Any]], 'from': int,
-    'id': int, 'isRepeat': Opt[bool], 'job': str, 'line': Opt[str], 'part': str, 'runningMax': int,
-    'timeoutMs': Opt[float], 'traceparent': Opt[str], 'wallMs': Opt[float]})
+    'id': int, 'isRepeat': Opt[bool], 'job': str, 'line': Opt[str], 'needsStart': Opt[bool], 'part': str,
+    'runningMax': int, 'timeoutMs': Opt[float], 'traceparent': Opt[str], 'wallMs': Opt[float]})
 WriteConfinement = TypedDict('WriteConfinement', {'devices': list[str], 'version': int, 'writable': list[str]})
 OwnEnvironment = TypedDict('OwnEnvironment', {'codeAt': Opt[int], 'codeFolder': Opt[str],
     'confinement': Opt[WriteConfinement], 'folder': str, 'ignoredSignals': Opt[list[int]], 'isRemote': Opt[bool],

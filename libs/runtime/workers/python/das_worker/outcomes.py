@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 from typing import NamedTuple
 
 from . import failures
@@ -16,7 +17,7 @@ class Outcome(NamedTuple):
     """The end of an item, or of a batch. The frames must be sent in the order of their items."""
 
     frame: bytes
-    # The number of failed items.
+    # The number of failed items. A pause counts as too many, so that it ends the part before a further item starts.
     failures: int = 0
 
 
@@ -43,4 +44,5 @@ def to_failure(item: int, failure: JsonObject, text: str | bytes | None) -> Outc
     if text is not None:
         shown = text[:1000].decode('utf-8', 'replace') if isinstance(text, bytes) else text
         report['itemText'] = failures.scrub(failures.short(shown, failures.ITEM_CHARS))
-    return Outcome(create_frame(Message.ITEM_FAILED, dumps(report)), 1)
+    is_pause = isinstance(failure.get('retry'), dict)
+    return Outcome(create_frame(Message.ITEM_FAILED, dumps(report)), sys.maxsize if is_pause else 1)

@@ -31,6 +31,7 @@ from .script_batches import Batch, Outcomes, ScriptBatches, describe_thrown
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable
+    from typing import TypeVar
 
     from das_sandbox.json_types import JsonObject
 
@@ -39,6 +40,8 @@ if TYPE_CHECKING:
     from .overlap import Running
     from .script import Script
     from .state import State
+
+    Result = TypeVar('Result')
 
 # All parts use the same threads, so that a script can keep a connection in each thread.
 get_threads = cache(lambda count: ThreadPoolExecutor(count, 'das-item'))
@@ -85,9 +88,7 @@ def explain_shared_file(name: str) -> JsonObject:
     }
 
 
-def run_in_thread(
-    loop: asyncio.AbstractEventLoop, count: int, run: Callable[[], Outcome | Callable[[], Outcome]]
-) -> Running:
+def run_in_thread(loop: asyncio.AbstractEventLoop, count: int, run: Callable[[], Result]) -> asyncio.Future[Result]:
     try:
         return loop.run_in_executor(get_threads(count), copy_context().run, run)
     except RuntimeError:

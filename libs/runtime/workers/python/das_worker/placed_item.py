@@ -6,7 +6,7 @@ import struct
 import sys
 import threading
 
-from .channel import Message, create_frame
+from .channel import Message, create_frame, is_valid
 from .locks import LockError, Locks
 from .started import Started
 from .state import current
@@ -69,6 +69,12 @@ class PlacedItem(Started):
             return self._channel.ask(question, self.send)
         finally:
             self.is_waiting = False
+
+    def wait_for_start(self) -> bool:
+        """Waits until the rates of its job let the item start. Returns False if it has ended meanwhile."""
+        while self.head.get('needsStart') and not is_valid(self.ask({'op': 'start'})):
+            pass
+        return not self._unended.locked()
 
     def write(self, fd: int, data: bytes) -> None:
         """Sends whole lines, because `print` writes each of its arguments separately."""

@@ -10,7 +10,7 @@ from time import monotonic
 from . import failures
 from .channel import FD, Closed, Message, create_frame, dumps
 from .mapping import refuse_line, text_of
-from .outcomes import to_failure
+from .outcomes import Outcome, to_failure
 from .overlap_items import NoThread, ScriptItems, explain_no_thread, run_in_thread
 from .placed_item import PlacedItem, find_placed, route_prints
 from .started import choose_tick_s
@@ -25,7 +25,6 @@ if TYPE_CHECKING:
 
     from .channel import Channel
     from .heads import PlaceHead
-    from .outcomes import Outcome
     from .overlap import Running
     from .script import Script
     from .state import State
@@ -46,10 +45,15 @@ class PlacedCalls(ScriptItems):
         if self._is_async:
             return self.loop.create_task(self._begin_and_await(item))
         self._state.view[3] = item.number + 1
-        return run_in_thread(self.loop, self._threads, partial(self._call, number, item.value))
+        return run_in_thread(self.loop, self._threads, partial(self._wait_and_call, item))
+
+    def _wait_and_call(self, item: PlacedItem) -> Outcome | Callable[[], Outcome]:
+        return self._call(item.head['from'], item.value) if item.wait_for_start() else Outcome(b'')
 
     async def _begin_and_await(self, item: PlacedItem) -> Outcome | Callable[[], Outcome]:
         self._state.view[3] = item.number + 1
+        if item.head.get('needsStart') and not await run_in_thread(self.loop, self._threads, item.wait_for_start):
+            return Outcome(b'')
         return await self._await(item.head['from'], item.value)
 
     def _record(self, number: int, outcome: Outcome) -> Outcome:

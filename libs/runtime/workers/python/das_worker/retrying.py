@@ -15,9 +15,9 @@ class Fail(Exception):
 
 class Retry(Exception):
     """After a pause of `after` seconds, the item is tried again if it has retries left. Without `after`, the pause of
-    the job applies."""
+    the job applies. With `pause`, the first quota of the job waits too, and the item uses no retry."""
 
-    def __init__(self, message: object = '', after: float | None = None) -> None:
+    def __init__(self, message: object = '', after: float | None = None, pause: bool = False) -> None:
         super().__init__(message)
         if after is not None and (
             isinstance(after, bool) or not isinstance(after, (int, float)) or not 0 <= after <= AFTER_S_MAX
@@ -25,7 +25,7 @@ class Retry(Exception):
             raise ValueError(
                 'das.Retry: after must be a number of seconds from 0 to %d, not %.100r' % (AFTER_S_MAX, after)
             )
-        self.after = after
+        self.after, self.pause = after, pause
 
 
 for public in (Fail, Retry):
@@ -37,11 +37,12 @@ def teach(das: Any) -> None:
     das.Fail, das.Retry = Fail, Retry
 
 
-def retry_wish(thrown: BaseException) -> bool | int | None:
-    """Returns the decision of the script: False (no retry), the pause before the retry (ms), or None if the settings of
-    the job apply."""
+def retry_wish(thrown: BaseException) -> bool | int | dict[str, int | None] | None:
+    """Returns the decision of the script, as the field `retry` of a failure. It is None if the settings of the job
+    apply."""
     if isinstance(thrown, Fail):
         return False
-    if isinstance(thrown, Retry) and thrown.after is not None:
-        return round(thrown.after * 1000)
-    return None
+    if not isinstance(thrown, Retry):
+        return None
+    after_ms = None if thrown.after is None else round(thrown.after * 1000)
+    return {'pauseMs': after_ms} if thrown.pause else after_ms

@@ -62,10 +62,12 @@ class Outcomes:
         self._at += 1
 
     def add_failure(self, item: object, failure: JsonObject) -> None:
-        self.failures += 1
         if isinstance(item, Unreadable):
-            return self.add_frame(to_failure(self._at, item.failure, item.line).frame)
-        self.add_frame(to_failure(self._at, failure, text_of(item)).frame)
+            outcome = to_failure(self._at, item.failure, item.line)
+        else:
+            outcome = to_failure(self._at, failure, text_of(item))
+        self.failures += outcome.failures
+        self.add_frame(outcome.frame)
 
     def close_lines(self) -> None:
         if count := len(self._lines):

@@ -15,6 +15,8 @@ export interface PlacedWork {
   readonly base?: number | undefined;
   /** Maximum number of items that the worker gets at once. */
   readonly runningMax: number;
+  /** The item waits for `WorkSink.waitForStart`. */
+  readonly needsStart?: boolean | undefined;
   /** Time without progress after which the item fails with ITEM_TIMEOUT (ms). */
   readonly timeoutMs?: number | undefined;
   /** Run time after which the item fails with ITEM_LIMIT (ms). */
