@@ -18,6 +18,7 @@ const waitMs = 300_000;
 const guide = [
   readPage('docs/guides/integrate/nestjs.md'),
   readPage('docs/guides/integrate/nestjs-jobs.md'),
+  readPage('docs/guides/integrate/nestjs-tenants.md'),
   readPage('docs/guides/integrate/nestjs-production.md'),
   readPage('docs/reference/nats.md', 'NestJS'),
 ].join('\n');
