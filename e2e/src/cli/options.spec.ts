@@ -113,6 +113,8 @@ const samples: Record<OptionUnit, readonly [text: string, value: unknown]> = {
   share: ['7%', '7%'],
   variables: ['KEY=value', { KEY: null }],
   rate: ['90/m', '90/m'],
+  quotas: ['db,rate=90/s,concurrency=9', [{ key: 'db', rate: '90/s', concurrency: 9 }]],
+  time: ['2020-01-31T09:00+01:00', '2020-01-31T09:00:00+01:00'],
   jobs: ['50%', '50%'],
   halt: ['now,fail=3', 'now,fail=3'],
   paths: [venv, [venv]],
@@ -143,8 +145,10 @@ function toCase({ flag, path, unit, choices, placeholder, needs }: OptionField):
     reduce: mapsOnly,
     steps: mapsOnly,
   };
+  const needed =
+    needs === 'storedFiles' ? ['--output-dir', 'out'] : path.startsWith('perTenant') ? ['--tenant', 'a'] : [];
   return {
-    words: needs === 'storedFiles' ? [...given, '--output-dir', 'out'] : given,
+    words: [...given, ...needed],
     check: (stored) => expect(getOption(stored, path)).toEqual(value),
     refusedBy: (refusals as Record<string, readonly Kind[]>)[needs ?? ''],
   };

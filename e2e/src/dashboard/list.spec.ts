@@ -99,3 +99,23 @@ it('opens the job whose name the user has typed, also after a fast Enter', async
   await page.waitForURL(/#\/jobs\//);
   expect(page.url()).toContain(id);
 });
+
+it('shows each small job in its own row, with its tenant and its start, and filters by the tenant', async () => {
+  const { page, open, rest } = await visit('/jobs');
+  const job = { code: script('def map(n): pass'), input: { range: [0, 1] }, shareWorkers: true, itemsPerSlot: 10 };
+  const tenant = '<b>&acme';
+  const later = await rest.submit({ ...job, name: 'reminder', tenant, delayMs: 86_400_000 });
+  const mails = await Promise.all(
+    [tenant, tenant, 'zeta'].map((one) => rest.submit({ ...job, name: 'mail', tenant: one })),
+  );
+  for (const { id } of mails) await running.waitForEnd(id);
+  await open(`/jobs/${later.id}`, page);
+  await findLink(page, tenant).click();
+  await page.getByText(`It starts at ${later.startAt}.`).waitFor();
+  await until(
+    'only the jobs of the tenant are listed',
+    async () => (await page.locator('[role=row][data-state]').count()) === 3,
+  );
+  expect(await findLink(page, `mail · ${tenant}`).count()).toBe(2);
+  await rest.cancel(later.id);
+});

@@ -23,6 +23,7 @@ export interface JobsOptions extends GlobalOptions {
   readonly state?: string;
   readonly last?: string;
   readonly owner?: string;
+  readonly tenant?: string;
   readonly all?: boolean;
 }
 export interface FollowOptions extends GlobalOptions {
@@ -35,15 +36,17 @@ const columns = ['JOB', 'NAME', 'CODE', 'STATE', 'ITEMS', 'FAILED', 'CREATED', '
 
 /** `das jobs`: lists jobs, newest first. */
 export async function printJobs(context: Context<JobsOptions>): Promise<void> {
-  const { state, last = '20', all, owner = all ? '*' : undefined } = context.options;
+  const { state, tenant, last = '20', all, owner = all ? '*' : undefined } = context.options;
   const client = await context.createClient();
   // The node validates the state.
   const list = await client.call(api.listJobs, {
     state: state as JobView['state'],
     owner,
+    tenant,
     limit: parseInteger(last, '--last', 1),
   });
   const isAnyWaiting = list.jobs.some(({ waiting }) => waiting !== undefined);
+  const hasTenants = list.jobs.some((job) => job.tenant !== undefined);
   const rows = list.jobs.map((job) => [
     job.id,
     job.name,
@@ -54,12 +57,17 @@ export async function printJobs(context: Context<JobsOptions>): Promise<void> {
     job.createdAt,
     job.wallMs === undefined ? '' : formatDuration(job.wallMs),
     ...(owner === undefined ? [] : [job.owner ?? '']),
+    ...(hasTenants ? [job.tenant ?? ''] : []),
     ...(isAnyWaiting ? [job.waiting?.text ?? ''] : []),
   ]);
-  const added = [...(owner === undefined ? [] : ['OWNER']), ...(isAnyWaiting ? ['WAITING'] : [])];
+  const added = [
+    ...(owner === undefined ? [] : ['OWNER']),
+    ...(hasTenants ? ['TENANT'] : []),
+    ...(isAnyWaiting ? ['WAITING'] : []),
+  ];
   const print = () =>
     context.print(list, list.jobs.length === 0 ? 'no jobs' : formatTable([...columns, ...added], rows));
-  if (owner !== undefined || state !== undefined || list.next !== undefined) return print();
+  if ((owner ?? state ?? tenant) !== undefined || list.next !== undefined) return print();
   await context.printEither({ text: () => print().then(() => noteOtherJobs(context, client, list.jobs)), json: print });
 }
 

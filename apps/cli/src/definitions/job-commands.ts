@@ -22,6 +22,7 @@ export function addJobCommands(program: Command, bound: Bind): void {
     .addOption(
       new Option('--all', 'list the jobs of all users, with their owners; needs the scope operate').conflicts('owner'),
     )
+    .option('--tenant <name>', 'list only the jobs of this tenant')
     .option('--last <n>', 'maximum number of jobs, 1 to 1000', '20')
     .action(bound(async () => (await import('../commands/jobs.js')).printJobs));
   program

@@ -156,6 +156,7 @@ export function formatJob(job: JobView & JobExtras, submission?: Submission, isH
   const rows: readonly (readonly [string, string | undefined])[] = [
     ['job', job.id],
     ['name', job.name],
+    ['tenant', job.tenant],
     ['command', submission && formatCommand(submission)],
     ['folder', job.folder],
     ['retry of', job.retryOf],
@@ -181,6 +182,7 @@ export function formatJob(job: JobView & JobExtras, submission?: Submission, isH
     ['sent to', job.contact],
     ['generation', job.generation > 1 ? String(job.generation) : undefined],
     ['created', job.createdAt],
+    ['start', job.startAt],
     ['deadline', job.finishedAt === undefined ? job.deadlineAt : undefined],
     ['finished', job.finishedAt],
     ['duration', job.wallMs === undefined ? undefined : formatDuration(job.wallMs)],

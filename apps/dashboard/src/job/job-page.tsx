@@ -90,6 +90,11 @@ function Head({ job, row }: { readonly job: JobView; readonly row: JobRow }) {
           <span className={ui.quiet}>
             submitted {formatAge(now - row.createdAt)} ago to {job.contact}
             {job.owner !== undefined && job.owner !== 'admin' && ` by ${job.owner}`}
+            {job.tenant !== undefined && (
+              <>
+                , for <a href={`#/jobs?${new URLSearchParams({ tenant: job.tenant })}`}>{job.tenant}</a>
+              </>
+            )}
             {getMode(job) === 'workspace' && (
               <span title="The items use the folder and the programs of the submitter, on each machine.">
                 , runs in the environment of its submitter

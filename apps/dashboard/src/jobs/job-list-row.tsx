@@ -26,7 +26,7 @@ interface RowProps {
 
 /** One job of the list. A click anywhere in the row opens the job. */
 export function JobListRow({ row, index, top, now, isPhone }: RowProps) {
-  const { id, name, state, items, summary, wallMs, createdAt } = row;
+  const { id, name, tenant, state, items, summary, wallMs, createdAt } = row;
   return (
     <div
       role="row"
@@ -39,7 +39,7 @@ export function JobListRow({ row, index, top, now, isPhone }: RowProps) {
         <JobStateMark state={state} isShort={isPhone} />
       </span>
       <span role="cell">
-        <a href={`#/jobs/${id}`}>{name}</a>
+        <a href={`#/jobs/${id}`}>{tenant === undefined ? name : `${name} · ${tenant}`}</a>
         <code>{id}</code>
       </span>
       <span role="cell">

@@ -23,6 +23,7 @@ export function JobsPage({ query }: { readonly query: URLSearchParams }) {
     state: query.get('state') ?? '',
     search: useSettled(search.trim(), typingMs),
     before: /^\d{1,15}$/.exec(query.get('before') ?? '')?.[0] ?? '',
+    tenant: query.get('tenant') ?? '',
   };
   const summary = useSummary().data;
   const live = useLive('jobs')?.counts;
@@ -50,13 +51,8 @@ export function JobsPage({ query }: { readonly query: URLSearchParams }) {
               <GroupButton key={group} group={group} count={counts?.[group]} filter={filter} />
             ))}
           </div>
-          {filter.before !== '' && (
-            <button type="button" className={styles.chip} aria-pressed onClick={() => replaceQuery({ before: '' })}>
-              Before {formatHour(Number(filter.before))}
-              <StateShape state="failed" />
-              <span className={ui.hiddenText}>Remove this filter</span>
-            </button>
-          )}
+          {filter.before !== '' && <FilterButton name="before" text={`Before ${formatHour(Number(filter.before))}`} />}
+          {filter.tenant !== '' && <FilterButton name="tenant" text={`Tenant ${filter.tenant}`} />}
           <SearchField search={search} />
         </div>
         {hasHours && <HoursChart hours={summary.hours} before={filter.before} />}
@@ -65,6 +61,14 @@ export function JobsPage({ query }: { readonly query: URLSearchParams }) {
     </div>
   );
 }
+
+const FilterButton = ({ name, text }: { readonly name: keyof Filter; readonly text: string }) => (
+  <button type="button" className={styles.chip} aria-pressed onClick={() => replaceQuery({ [name]: '' })}>
+    {text}
+    <StateShape state="failed" />
+    <span className={ui.hiddenText}>Remove this filter</span>
+  </button>
+);
 
 interface GroupProps {
   readonly group: JobGroup;
@@ -95,7 +99,7 @@ const SearchField = ({ search }: { readonly search: string }) => (
   <input
     type="search"
     className={`${ui.field} ${styles.search}`}
-    placeholder="Name, ID or error"
+    placeholder="Name, ID, tenant or error"
     aria-label="Search all jobs"
     value={search}
     onChange={({ target }) => replaceQuery({ search: target.value })}

@@ -8,6 +8,7 @@ export interface Filter {
   readonly state: string;
   readonly search: string;
   readonly before: string;
+  readonly tenant: string;
 }
 
 const groups: readonly string[] = ['running', 'waiting', 'failed', 'succeeded', 'cancelled'] satisfies JobGroup[];
@@ -34,6 +35,7 @@ async function readPage(filter: Filter, newest: number | undefined, cursor = '')
     limit: rowsPerPage,
     state: parseGroups(filter).join(',') || undefined,
     search: filter.search || undefined,
+    tenant: filter.tenant || undefined,
     before: before === Infinity ? undefined : before,
     cursor: cursor || undefined,
   });
@@ -79,9 +81,9 @@ export function useRows(filter: Filter, newest: number | undefined) {
 }
 
 /** Returns the newest jobs that the page already knows from the live events. They are shown until the response arrives. */
-function toFirstPage({ state, search, before }: Filter): InfiniteData<Page, string> | undefined {
+function toFirstPage(filter: Filter): InfiniteData<Page, string> | undefined {
   const rows = queries.getQueryData<JobsEvent>(['live', 'jobs'])?.rows ?? [];
-  if (rows.length === 0 || `${state}${search}${before}` !== '') return undefined;
+  if (rows.length === 0 || Object.values(filter).join('') !== '') return undefined;
   return { pages: [{ rows: [...rows].sort((one, other) => other.createdAt - one.createdAt) }], pageParams: [''] };
 }
 

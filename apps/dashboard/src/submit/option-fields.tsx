@@ -70,7 +70,7 @@ function Field({ field, text, onChange }: FieldProps) {
   const { flag, unit, help, range, fallback } = field;
   const about = <small>{`${help}${range === undefined ? '' : `, ${range}`} (default: ${fallback})`}</small>;
   const isValid = text === '' || parseOption(field, text) !== undefined;
-  const Input = unit === 'variables' ? 'textarea' : 'input';
+  const Input = unit === 'variables' || unit === 'quotas' ? 'textarea' : 'input';
   return (
     <label className={styles.param}>
       {unit === 'switch' ? (

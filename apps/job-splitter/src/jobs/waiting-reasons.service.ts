@@ -3,6 +3,7 @@ import {
   type JobRecord,
   type JobState,
   type PartState,
+  type StoredRow,
   type Waiting,
   explainDelay,
   explainPause,
@@ -60,6 +61,11 @@ export class WaitingReasonsService implements OnApplicationBootstrap, OnApplicat
     if (startsInMs !== undefined && !isJobEnded(state)) return { waiting: explainDelay(startAt!) };
     const found = this.find(spec.job, state);
     return found.waiting?.code === 'paused' || found.waiting?.code === 'delay' ? {} : found;
+  }
+
+  /** Like {@link find}, for a row that the store has read at the time `now`. The leader does not know a job whose start is far away. */
+  findForRow({ job, state, startAt = 0 }: StoredRow, now: number): { readonly waiting?: Waiting } {
+    return startAt > now && !isJobEnded(state) ? { waiting: explainDelay(startAt) } : this.find(job, state);
   }
 
   /** Returns why a part waits, like {@link find} for a job. Only pending parts wait. */

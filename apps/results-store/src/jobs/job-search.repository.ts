@@ -34,14 +34,24 @@ const mergedRowsMax = 100_000;
 const hourMs = 3_600_000;
 const endedStates = ['succeeded', 'failed', 'cancelled'] as const;
 
-type JobColumn = 'id' | 'name' | 'state' | 'sealed' | 'is_paused' | 'items' | 'rejected' | 'failure';
+type JobColumn =
+  | 'id'
+  | 'name'
+  | 'state'
+  | 'sealed'
+  | 'is_paused'
+  | 'items'
+  | 'rejected'
+  | 'failure'
+  | 'tenant'
+  | 'start_at';
 
 interface Row extends SumsRow, Pick<JobEntity, JobColumn | 'created_at' | 'finished_at'> {
   readonly result_bytes: number;
   readonly result_rows: number;
 }
 const foundColumns =
-  'no, id, owner, name, state, generation, sealed, is_paused, items, cut, rejected, reduces, gathers, failure, created_at, finished_at';
+  'no, id, owner, name, state, generation, sealed, is_paused, items, cut, rejected, reduces, gathers, failure, created_at, finished_at, tenant, start_at';
 
 type Builder = SelectQueryBuilder<ObjectLiteral>;
 type Request = RequestOf<typeof listJobRows>;
@@ -124,8 +134,10 @@ const selectJobs = (db: Database): Builder =>
   db.createQueryBuilder().select(foundColumns).from(JobEntity, 'job').where('not is_sample');
 
 /** Selects the jobs to search, starting after `position`. The few open jobs have an index of their own. */
-function selectOlder(db: Database, position: Position, { ended, owner, running, waiting }: Filter): Builder {
-  const jobs = whereOlder(selectJobs(db), position, owner);
+function selectOlder(db: Database, position: Position, { ended, owner, tenant, running, waiting }: Filter): Builder {
+  const jobs = whereOlder(selectJobs(db), position, tenant === undefined ? owner : undefined);
+  if (tenant !== undefined)
+    jobs.andWhere('tenant = :tenant and owner = coalesce(:owner, owner)', { tenant, owner: owner ?? null });
   const [state, ...others] = ended;
   if (state === undefined) return jobs.andWhere('finished_at is null');
   return others.length > 0 || running || waiting ? jobs : whereState(jobs, state);
@@ -135,7 +147,8 @@ const isInGroups = `(state = any(:ended)
   or finished_at is null
     and case when id = any(:runningJobs) or state = 'running' and not sealed then :running::boolean else :waiting::boolean end)`;
 /** Failures are stored as JSON, so they are compared with the search text as it appears in JSON. */
-const hasText = `(strpos(lower(name), :plain) > 0 or strpos(lower(id), :plain) > 0 or strpos(lower(failure), :escaped) > 0 or exists (
+const hasText = `(strpos(lower(name), :plain) > 0 or strpos(lower(id), :plain) > 0 or strpos(lower(tenant), :plain) > 0
+  or strpos(lower(failure), :escaped) > 0 or exists (
   select from (
     select failure from parts where job_no = c.no and generation = c.generation and state = ${encodeEndedState('failed')}
     order by from_item limit ${rowLimits.searchedFailuresMax}
@@ -146,7 +159,7 @@ function selectMatching(db: Database, position: Position, filter: Filter): Build
   const chunk = selectOlder(db, position, filter).limit(chunkJobs);
   const jobs = db.createQueryBuilder().select('*').from(`(${chunk.getQuery()})`, 'c').where(isInGroups);
   if (filter.plain !== '') jobs.andWhere(hasText);
-  return jobs.setParameters({ ...chunk.getParameters(), ...filter }).orderBy(getNewestFirst(filter.owner));
+  return jobs.setParameters({ ...filter, ...chunk.getParameters() }).orderBy(getNewestFirst(filter.owner));
 }
 
 const gather = inline(encodeOutputKind('gather'));
@@ -154,7 +167,8 @@ const map = inline(encodeOutputKind('map'));
 const main = inline(encodeOutputKind('main'));
 /** Adds the counts of the items and the size of the result to the first `count` jobs. */
 const selectRows = (jobs: Builder, count: number, order: Sql): Sql => sql`
-  select j.id, j.name, j.state, j.sealed, j.is_paused, j.items, j.cut, j.rejected, j.failure, j.created_at, j.finished_at, ${sumsColumns}, r.*
+  select j.id, j.name, j.state, j.sealed, j.is_paused, j.items, j.cut, j.rejected, j.failure, j.created_at, j.finished_at,
+    j.tenant, j.start_at, ${sumsColumns}, r.*
   from (${toSubquery(jobs)} limit ${count}) as j ${sumsJoin}
   cross join lateral (select coalesce(sum(bytes), 0)::bigint as result_bytes, count(*)::int as result_rows from (
     select bytes from outputs o where j.state = 'succeeded' and o.job_no = j.no and o.generation = j.generation and o.bucket = 0
@@ -182,14 +196,14 @@ async function readClock(db: Database): Promise<number> {
   return clock?.now ?? 0;
 }
 
-function toFilter({ groups, running: runningJobs, search = '', owner }: Request) {
+function toFilter({ groups, running: runningJobs, search = '', owner, tenant }: Request) {
   const isWanted = (group: (typeof groups)[number]): boolean => groups.length === 0 || groups.includes(group);
   const ended = endedStates.filter(isWanted);
   const text = {
     plain: toColumnText(search.toLowerCase()),
     escaped: JSON.stringify(search.toLowerCase()).slice(1, -1),
   };
-  return { ended, owner, running: isWanted('running'), waiting: isWanted('waiting'), runningJobs, ...text };
+  return { ended, owner, tenant, running: isWanted('running'), waiting: isWanted('waiting'), runningJobs, ...text };
 }
 
 /**
@@ -224,6 +238,8 @@ function toRow(row: Row): StoredRow {
     committed,
     failed,
     createdAt: row.created_at,
+    ...(row.tenant !== null && { tenant: row.tenant }),
+    ...(row.start_at !== null && { startAt: row.start_at }),
     ...(row.is_paused && { paused: true }),
     ...(row.finished_at !== null && { finishedAt: row.finished_at }),
     ...(row.failure !== null && { failure: toShortFailure(row.failure) }),

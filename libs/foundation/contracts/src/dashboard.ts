@@ -8,6 +8,7 @@ import { syntaxErrorSchema } from './execution.js';
 import { failureSchema, functionsSchema, jobStateSchema, notesSchema } from './job.js';
 import { languageSchema } from './values/language.js';
 import { limits } from './values/limits.js';
+import { nameSchema } from './values/quotas.js';
 import { nodeViewSchema } from './api-bodies.js';
 import { defineOperation } from './operation.js';
 import { alertSchema, changeSchema } from './telemetry.js';
@@ -40,6 +41,8 @@ export const rowLimits = {
 export const storedRowSchema = z.object({
   job: jobIdSchema,
   name: z.string(),
+  tenant: z.string().optional(),
+  startAt: z.number().optional().describe('start time of a delayed job (database clock, ms)'),
   state: jobStateSchema,
   sealed: z.boolean(),
   paused: z.boolean().optional(),
@@ -64,7 +67,7 @@ const rowFilter = {
     .string()
     .max(rowLimits.searchCharsMax)
     .optional()
-    .describe('text in the name, ID or error of the job; upper and lower case are equal'),
+    .describe('text in the name, ID, tenant or error of the job; upper and lower case are equal'),
 };
 
 /** Lists jobs, newest first, without their code and parameters. */
@@ -72,6 +75,7 @@ export const listJobRows = defineOperation(
   'store.list-rows',
   z.object({
     ...rowFilter,
+    tenant: nameSchema.optional().describe('only jobs of this tenant'),
     owner: z.string().max(64).optional().describe('only jobs of this user'),
     groups: z.array(jobGroupSchema).max(5).default([]).describe('empty: all jobs'),
     running: z.array(jobIdSchema).max(10_000).default([]).describe('jobs that use slots'),
@@ -118,6 +122,7 @@ export const summarizeJobs = defineOperation(
 export const jobRowSchema = z.object({
   id: jobIdSchema,
   name: z.string(),
+  tenant: z.string().optional(),
   state: jobGroupSchema,
   items: z.number().optional().describe('number of items; omitted until it is final'),
   done: z.number(),

@@ -29,6 +29,7 @@ export function toRow(job: StoredRow, context: RowContext): JobRow {
   const row = {
     id: job.job,
     name: job.name,
+    tenant: job.tenant,
     state,
     done,
     failed,

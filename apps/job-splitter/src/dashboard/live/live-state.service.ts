@@ -227,7 +227,7 @@ export class LiveStateService implements OnApplicationShutdown {
       leftMs: mayHaveEstimate ? await this.#omitIfLate(this.#estimates.getLeftMs(row.job)) : undefined,
       now,
       freeSlots: all - busy,
-      ...this.reasons.find(row.job, row.state),
+      ...this.reasons.findForRow(row, now),
     });
   }
 

@@ -47,8 +47,9 @@ export const listJobRows = defineApiOperation('jobs.rows', {
       .max(rowLimits.searchCharsMax)
       .optional()
       .describe(
-        'text in the name or ID of a job, or in its first 1,000 errors; the search stops after 100,000 jobs or 1 s',
+        'text in the name, ID or tenant of a job, or in its first 1,000 errors; the search stops after 100,000 jobs or 1 s',
       ),
+    tenant: nameSchema.optional().describe('only jobs of this tenant'),
     before: wholeNumber.optional().describe('only jobs that were submitted before this time (ms since 1970)'),
     limit: limit(50, rowLimits.rowsMax),
     cursor: jobCursorSchema.optional(),

@@ -21,6 +21,7 @@ export function quotaRules(given: NewScenario): void {
     valueRules(given);
     pauseRules(given);
   });
+  describe('tenants', () => listRules(given));
   describe('delayed jobs', () => delayRules(given));
 }
 
@@ -107,6 +108,23 @@ function pauseRules(given: NewScenario): void {
       await s.save(job, { attempts: [[children[0]!.part, 1]] });
     }
     expect(await pause(s, job, limits.pausesMax, 0)).toMatchObject({ children: [], failed: [{ message: '429' }] });
+  });
+}
+
+function listRules(given: NewScenario): void {
+  it('filter both lists by their whole name, within the jobs of an owner', async () => {
+    const s = await given();
+    const tenant = "o'neil: 100%";
+    const own = await create(s, { tenant });
+    const foreign = await create(s, { tenant }, 'bob');
+    await create(s, { tenant: `${tenant} Ltd` });
+    const { jobs } = await s.store.listJobs({ tenant, owner: 'admin', limit: 10 });
+    expect(jobs.map(({ spec }) => spec.job)).toEqual([own]);
+    const listRows = async (filter: object) =>
+      (await s.store.listJobRows({ limit: 10, groups: [], running: [], ...filter })).rows;
+    expect(await listRows({ tenant, owner: 'bob' })).toMatchObject([{ job: foreign, tenant }]);
+    expect(await listRows({ tenant })).toHaveLength(2);
+    expect(await listRows({ search: 'NEIL' })).toHaveLength(3);
   });
 }
 

@@ -42,6 +42,7 @@ export const listJobRows: MemoryOperation<'listJobRows'> = (context, request) =>
         after === undefined || createdAt < after.createdAt || (createdAt === after.createdAt && spec.job < after.job),
     )
     .filter((job) => groups.length === 0 || groups.includes(toJobGroup(job, running.has(job.spec.job))))
+    .filter(({ spec }) => request.tenant === undefined || spec.options.tenant === request.tenant)
     .filter((job) => hasText(job, request.search));
   const rows = found.slice(0, limit).map(toRow);
   const last = rows.at(-1);
@@ -53,7 +54,7 @@ function hasText({ spec, failure, parts }: MemoryJob, search = ''): boolean {
   const failed = [...parts.values()].filter(({ state }) => state === 'failed').sort((a, b) => a.from - b.from);
   const failures = [failure, ...failed.slice(0, rowLimits.searchedFailuresMax).map((part) => part.failure)];
   const fields = failures.flatMap((one) => Object.values(one ?? {})).filter((value) => typeof value !== 'object');
-  const texts = [spec.name, spec.job, ...fields];
+  const texts = [spec.name, spec.job, spec.options.tenant ?? '', ...fields];
   return texts.some((text) => String(text).toLowerCase().includes(search.toLowerCase()));
 }
 
@@ -66,6 +67,8 @@ function toRow(job: MemoryJob): StoredRow {
   return {
     job: spec.job,
     name: spec.name,
+    tenant: spec.options.tenant,
+    startAt: job.startAt,
     state,
     sealed,
     items,
