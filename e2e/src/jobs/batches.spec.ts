@@ -105,11 +105,6 @@ describe.each(Object.entries(scripts).map(([language, text]) => ({ language, tex
       const { results } = await run({ ...job, params: { crash: 310 }, network: false });
       expect(results).toEqual(count(900).map((n) => (n >= 300 && n < 600 ? failed(n, '', 'ITEM_CRASHED') : n * 2)));
     });
-
-    it('need one start of the rate for each call', async () => {
-      const { items } = await run({ ...job, rate: '5/s', deadlineMs: 60_000 });
-      expect(items.committed).toBe(900);
-    });
   },
 );
 

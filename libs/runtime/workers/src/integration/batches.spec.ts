@@ -1,7 +1,7 @@
 // @tier ci
 import process from 'node:process';
 import { NodeRuntime } from '../nodejs/nodejs-runtime.js';
-import type { Work } from '../ports/work.js';
+import type { Work, WorkSink } from '../ports/work.js';
 import { benchHarness } from '../testing/bench-harness.js';
 import { useWorkers } from '../testing/runtime-harness.js';
 import { createPages, mapItems, mapRange, runPart } from '../testing/runtime-parts.js';
@@ -26,14 +26,25 @@ describe.each([
   ['python', python, 'job.py', pythonMap],
   ['javascript', node, 'job.mjs', nodeMap],
 ] as const)('a %s worker with batches', (language, workers, filename, text) => {
-  const run = async (work: Work, more: object) =>
-    runPart((await workers.load({ language, filename, text })).worker, { ...work, batchSize: 3, ...more } as Work);
+  const run = async (work: Work, more: object, sink?: Partial<WorkSink>) =>
+    runPart(
+      (await workers.load({ language, filename, text })).worker,
+      { ...work, batchSize: 3, ...more } as Work,
+      sink,
+    );
 
   describe.each([undefined, overlap])('and the overlap %j', (overlap) => {
     it('joins the items of several pages, and runs no batch whose input has ended early', async () => {
       const pages = createPages({ text: '0\n1\n' }, { text: '2\n3\n' });
       const { lines, end } = await run(mapRange(0, 9), { items: { pages }, overlap });
       expect({ lines, end }).toMatchObject({ lines: ['3', '3', '3'], end: { kind: 'ended' } });
+    });
+
+    it('needs one permit of the rate for each call', async () => {
+      let permits = 0;
+      const waitForStart = async () => ({ untilMs: 2 ** 50 + (permits += 1) });
+      const { received } = await run(mapRange(0, 8), { startsAhead: 5, overlap }, { waitForStart });
+      expect({ received, permits }).toEqual({ received: 8, permits: 3 });
     });
 
     it('fails an item that is not JSON alone', async () =>
