@@ -252,7 +252,8 @@ describe.each(Object.entries(kinds) as [Kind, string[]][])('a %s', (kind, code) 
       const id = getId(submitted);
       const stored = await end(id);
       one.check(stored);
-      expect(await end(getId(await das('retry', id, '--detach')))).toEqual(stored);
+      const undelayed = { ...stored, delayMs: undefined, startAt: undefined };
+      expect(await end(getId(await das('retry', id, '--detach')))).toEqual(undelayed);
       const { items: _, ...submission } = stored;
       const draft = createDraft({ ...submission, envFrom: id as JobView['id'] }, optionFields, {
         id,

@@ -60,7 +60,10 @@ type QuotaFields = Readonly<Record<string, string | number | undefined>>;
 
 /** Only a space after a limit separates two quotas, because a key can contain spaces. */
 export const splitQuotas = (text: string): string[] =>
-  text.trim().split(/\s*\n\s*|(?<=, ?(?:rate|concurrency)=\w+(?:\/\w)?) +/);
+  text
+    .trim()
+    .split(/\n|(?<=, ?(?:rate|concurrency)=[\w/]{1,16}) /)
+    .map((one) => one.trim());
 
 function parseQuota(text: string): QuotaFields | undefined {
   const [key = '', ...pairs] = text.split(/,\s*(?=\w+=)/);

@@ -53,7 +53,8 @@ function valueRules(given: NewScenario): void {
   it('let a slow tenant reserve no start of its pool in advance', async () => {
     const s = await given();
     const pool = { quotas: [{ key: 'pool', rate: '100/s' }], perTenant: { rate: '1/h' } };
-    const [acme, zeta] = [await create(s, { ...pool, tenant: 'acme' }), await create(s, { ...pool, tenant: 'zeta' })];
+    const acme = await create(s, { ...pool, tenant: 'acme' });
+    const zeta = await create(s, { ...pool, tenant: 'zeta' });
     const first = await s.store.reserveStarts({ job: acme, count: 5, leadMs: 0 });
     expect(first.count).toBe(1);
     expect(await reserve(s, acme)).toMatchObject({ count: 0, firstAt: first.firstAt + hourMs + 50 });

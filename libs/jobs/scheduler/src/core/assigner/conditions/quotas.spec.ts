@@ -167,7 +167,8 @@ describe('the jobs of a tenant', () => {
 
   it('start in the order of their submission with a concurrency of 1, even with other code', () => {
     const s = Leader.withNode(4) as Leader;
-    const [first, second] = [createJob('first', inLine, 2), createJob('second', { ...inLine, priority: 1_000 })];
+    const first = createJob('first', inLine, 2);
+    const second = createJob('second', { ...inLine, priority: 1_000 });
     s.load(second);
     s.load(first);
     expect(listJobs(s.do({ kind: 'allLoaded' }))).toEqual(['first']);
