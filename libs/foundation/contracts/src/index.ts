@@ -88,6 +88,7 @@ export {
 export { selectNodes } from './nodes/selection.js';
 export * from './errors.js';
 export { parseValid, createValidationFault } from './validation-fault.js';
+export { checkStart, checkTenant } from './check-schedule.js';
 export { describePart, formatPartId, nameItem, parsePartId } from './part-id.js';
 export * from './api/index.js';
 export * from './api/join-messages.js';
