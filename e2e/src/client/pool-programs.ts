@@ -158,7 +158,44 @@ async function callAll() {
 await Promise.all(Array.from({ length: 200 }, callAll));
 print({ settled, wrong });`;
 
+const timed = `
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Retry } from '@das-node/client';
+export const now = () => Date.now();
+export const span = async (ms) => ({ from: Date.now(), to: (await sleep(ms), Date.now()) });
+export function throttle() {
+  throw new Retry('429', { after: 0, pause: true });
+}`;
+
+/** It needs sandboxes, because it submits jobs. */
+const tenants = `${head}
+const open = (options) => das.pool(new URL('./timed.js', import.meta.url), { sandbox: true, ...options });
+const results = async (job) => Array.fromAsync((await job).results());
+const delayed = das.run((n) => n, [1], { sandbox: true, delayMs: 6_000 });
+const [one, other] = [1, 2].map(() => open({ name: 'paced', rate: '2/s' }));
+await Promise.all([one.start(), other.start()]);
+const began = Date.now();
+const paced = await Promise.all([one.run('now'), other.run('now'), results(one.submit('now', [1, 2])), results(other.submit('now', [1, 2]))]);
+const pool = open({ name: 'tenants', perTenant: { concurrency: 1 }, concurrency: 4 });
+const spans = await Promise.all(['acme', 'bolt'].map((tenant) => Array.fromAsync(pool.map('span', [200, 200, 200], { tenant }))));
+const overlaps = spans.map((all) => all.filter((a) => all.some((b) => a !== b && a.from < b.to && b.from < a.to)).length);
+const due = new Date(Date.now() + 3_600_000);
+const job = await pool.with({ tenant: 'acme' }).submit('now', [1], { startAt: due });
+const { tenant, startAt, waiting } = await job.status();
+const moved = new Date(Date.now() + 1_000);
+await job.reschedule({ startAt: moved });
+const [startedAt] = await results(job);
+await delayed;
+const delayWarnings = warnings.filter((text) => text.includes('It starts at'));
+print({ delayWarnings, pacedMs: Math.max(...paced.flat()) - began, overlaps, shown: [tenant, waiting.code, startAt === due.toISOString()], lateMs: startedAt - moved });`;
+
+const pauses = `${head}
+print(await settle(das.pool(new URL('./timed.js', import.meta.url), { sandbox: true }).run('throttle')));`;
+
 export const poolProject = {
+  'pauses.js': pauses,
+  'tenants.js': tenants,
+  'timed.js': timed,
   '.env': '  # a comment\nPASSWORD=redis://:pw@cache\nWIDTH=5\n',
   'masked-error.js': maskedError,
   'work.js': work,

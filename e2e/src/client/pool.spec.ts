@@ -121,6 +121,19 @@ describe('the installed TypeScript client', () => {
     expect(stored.join()).not.toContain('hunter2');
   });
 
+  it('shares a rate between pools of one name, limits each tenant, and starts a job at a `Date`', async () => {
+    const value = (await run('tenants.js')).value as { pacedMs: number; lateMs: number };
+    expect(value).toMatchObject({ overlaps: [0, 0], shown: ['acme', 'delay', true], delayWarnings: [] });
+    // Six starts at 2/s have five gaps.
+    expect(value.pacedMs).toBeGreaterThanOrEqual(2_400);
+    expect(value.lateMs).toBeGreaterThanOrEqual(0);
+  });
+
+  it('repeats a call that pauses its pool, although it has no retries, and then explains the limit', async () => {
+    const message = expect.stringMatching(/Retry: 429\nhint: a call fails after 100 pauses/);
+    expect((await run('pauses.js')).value).toEqual({ name: 'CallError', message });
+  });
+
   it('runs each call in the trace of its own caller', async () => {
     expect((await run('traces.js')).value).toEqual([true, true, true]);
   });

@@ -14,7 +14,7 @@ import { followLogEvents, toLogLines } from './job-log.js';
 import type { JobSource } from './job-source.js';
 import type { JobRequest, Launch, StartedJob } from './launcher.js';
 import { type Envelope, isEnvelope, isPoolJob } from './pool/job-format.js';
-import type { LogLine, Settled } from './types.js';
+import type { LogLine, Settled, StartTime } from './types.js';
 
 /** The members of `Connection` that a job uses. That class returns jobs, so this file cannot import it. */
 interface JobConnection extends ClusterClient {
@@ -67,6 +67,11 @@ export class ClusterJob implements JobSource {
       return (await this.connection.runDas(['job', 'resume', job], signal)) as JobView;
     // A paused job keeps its concurrency. The job resumes when that value is set again.
     return this.connection.call(api.setJobOptions, { job, concurrency: options?.concurrency ?? null }, { signal });
+  }
+
+  reschedule({ delayMs, startAt }: StartTime, signal: AbortSignal): Promise<JobView> {
+    const time = typeof startAt === 'object' ? startAt?.toISOString() : startAt;
+    return this.connection.call(api.setJobOptions, { job: this.id, delayMs, startAt: time }, { signal });
   }
 
   /** The files and variables of a workspace job are no part of the stored job. Only its launch says which of them the code may have. */

@@ -9,5 +9,6 @@ export { Job } from './job.js';
 export { type ClassOptions, registerClass } from './pool/classes.js';
 export { type ContextHook, registerContext } from './pool/contexts.js';
 export { FunctionPool, Pool } from './pool/pool.js';
+export { Retry, type RetryErrorOptions } from './retry.js';
 export type * from './types.js';
 export { isRepeat } from './is-repeat.js';

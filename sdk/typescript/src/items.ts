@@ -50,14 +50,19 @@ export function toLine(item: unknown, index: number): string {
   }
 }
 
-/** @throws TypeError if JSON cannot express the `params` or the `metadata` of a job. */
+/** @throws TypeError if JSON cannot express the `params`, the `metadata` or the `startAt` of a job. */
 export function checkJsonOptions({
   params,
   metadata,
+  startAt,
 }: {
   readonly params?: unknown;
   readonly metadata?: unknown;
+  readonly startAt?: unknown;
 }): void {
+  // JSON has the ISO text of a valid date, and null for an invalid one.
+  if (typeof startAt === 'object' && getTag(startAt) === 'Date' && Number.isNaN(Number(startAt)))
+    throw new TypeError('startAt is an invalid Date; check the value from which it was created');
   for (const [name, value] of Object.entries({ params, metadata })) {
     try {
       JSON.stringify(value);

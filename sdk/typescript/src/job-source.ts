@@ -1,6 +1,6 @@
 import type { JobEvent, JobView } from '@das/contracts';
 import type { CodeFacts } from './hints.js';
-import type { LogLine, Settled } from './types.js';
+import type { LogLine, Settled, StartTime } from './types.js';
 
 /** The job behind a handle. It runs in the cluster, or in this process for a test. */
 export interface JobSource {
@@ -13,6 +13,7 @@ export interface JobSource {
   readLog(signal: AbortSignal): AsyncIterable<LogLine>;
   cancel(signal: AbortSignal): Promise<JobView>;
   resume(signal: AbortSignal): Promise<JobView>;
+  reschedule(start: StartTime, signal: AbortSignal): Promise<JobView>;
   /** Returns the new job. `key` is its idempotency key. */
   retry(key: string | undefined, signal: AbortSignal): Promise<JobSource>;
   /** Yields the results of a job that ends soon, and returns true. Returns false if the caller must wait for the end itself. */

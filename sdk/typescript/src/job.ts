@@ -1,10 +1,20 @@
 import type { JobEvent, JobView } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import { createJobError } from './cluster-job.js';
+import { checkJsonOptions } from './items.js';
 import { type ProgressEvent, ProgressReader, isPaused, toStatus } from './job-progress.js';
 import type { JobSource } from './job-source.js';
 import { checkKey } from './submission.js';
-import type { CallOptions, JobProgress, JobStatus, LogLine, RetryOptions, Settled, WaitOptions } from './types.js';
+import type {
+  CallOptions,
+  JobProgress,
+  JobStatus,
+  LogLine,
+  RetryOptions,
+  Settled,
+  StartTime,
+  WaitOptions,
+} from './types.js';
 
 /** Interval at which a reader that waits for output asks whether its job is paused (ms). */
 const pauseCheckMs = 5_000;
@@ -47,6 +57,18 @@ export class Job<Result = unknown> {
    */
   resume(): Promise<JobStatus> {
     return this.#owner.run(undefined, ({ signal }) => this.#source.resume(signal).then(toStatus));
+  }
+
+  /**
+   * Moves the start of a delayed job. `delayMs` counts from now, so 0 starts the job at once.
+   * @throws TypeError without a valid time; ProblemError if the job has started or ended; NoClusterError.
+   */
+  reschedule({ delayMs, startAt }: StartTime): Promise<JobStatus> {
+    return this.#owner.run(undefined, async ({ signal }) => {
+      if ((delayMs ?? startAt) === undefined) throw new TypeError('reschedule needs the option delayMs or startAt');
+      checkJsonOptions({ startAt });
+      return toStatus(await this.#source.reschedule({ delayMs, startAt }, signal));
+    });
   }
 
   /**

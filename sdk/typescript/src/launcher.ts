@@ -5,7 +5,7 @@ import type { WorkerGaps } from './pool/guards/guard-worker.js';
 import { getTag } from './pool/records.js';
 import type { Secrets } from './pool/secrets.js';
 import { type Lines, createSubmission } from './submission.js';
-import type { Code, PlaceOptions, Script } from './types.js';
+import type { Code, PlaceOptions, Script, StartTime } from './types.js';
 
 /** A script in CommonJS that this package writes. */
 export interface GeneratedScript {
@@ -21,7 +21,8 @@ export interface Launch {
   readonly code: Code<never, unknown, never> | GeneratedScript;
   /** The options of the caller, and further fields of the submission. */
   readonly options: PlaceOptions &
-    Omit<JobOptions, 'env'> & {
+    StartTime &
+    Omit<JobOptions, 'env' | keyof StartTime> & {
       readonly params?: unknown;
       readonly input?: object;
       readonly idempotencyScope?: 'input';

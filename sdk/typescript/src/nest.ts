@@ -29,7 +29,14 @@ export { type NatsAccess, type NatsClientOptions, createNatsOptions } from './ne
 export { DAS_OPTIONS, type DasModuleOptions } from './nest/options.js';
 export { WORKER_LOGGER } from './nest/provider-host.js';
 export type { AsyncPoolOptions, PoolModule, ProviderPoolOptions } from './nest/provider-pool.js';
-export { InjectRemote, type ProviderClass, type Remote, getRemoteToken, withSignal } from './nest/remote.js';
+export {
+  InjectRemote,
+  type ProviderClass,
+  type Remote,
+  getRemoteToken,
+  withSignal,
+  withTenant,
+} from './nest/remote.js';
 
 /** Options that depend on other providers, such as a `ConfigService`. */
 export interface DasModuleAsyncOptions

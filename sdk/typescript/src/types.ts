@@ -95,20 +95,36 @@ export interface PoolOptions extends PlaceOptions, Pick<JobOptions, PoolOptionNa
    * It also applies to the items of `submit`, whose default is 2.
    */
   readonly retries?: number;
+  /** Maximum number of calls and items that start, such as `100/s`. All calls, jobs and replicas of the pool share it. */
+  readonly rate?: string | undefined;
   /** Maximum number of workers (default: one for each slot of the cluster). */
   readonly concurrency?: number;
   /** Maximum number of unsettled calls (default: 100,000). Further calls fail with a `QueueFullError`. */
   readonly maxQueue?: number;
 }
 
-/** The options of the calls of a pool. */
+/** The option that aborts a call. */
 export interface CallOptions {
   /** Lets the call fail at once with the reason of the signal. If the call has been sent to the cluster, it may still run to its end. */
   readonly signal?: AbortSignal | undefined;
 }
 
+/** The options of `Pool.with`. */
+export interface PoolCallOptions extends CallOptions {
+  /** The customer for whom the call runs. Tenants share the slots fairly, and the pool's `perTenant` limits each of them. */
+  readonly tenant?: string | undefined;
+}
+
+/** The start of a delayed job. Give at most one of both. */
+export interface StartTime {
+  /** Time until the job starts (ms). */
+  readonly delayMs?: number | undefined;
+  /** Time at which the job starts, by the clock of the cluster. A text needs an offset, as in `2030-01-31T09:00:00+01:00`. */
+  readonly startAt?: Date | string | undefined;
+}
+
 /** The options of `Pool.map`. */
-export interface PoolMapOptions extends CallOptions {
+export interface PoolMapOptions extends PoolCallOptions {
   /** With false, each result arrives as soon as it exists (default: true, the order of the items). */
   readonly ordered?: boolean | undefined;
   /** Maximum number of items that are read before their results are consumed (default: 10,000). */
@@ -129,7 +145,8 @@ export interface KeyOption {
 export interface RetryOptions extends KeyOption, CallOptions {}
 
 /** The options of `Pool.submit`. They take precedence over the options of the pool. Options for the workers, such as `env` and `limits`, belong to the pool. */
-export interface PoolSubmitOptions extends KeyOption, Pick<JobOptions, PoolJobOptionName> {
+export interface PoolSubmitOptions
+  extends KeyOption, StartTime, Pick<JobOptions, Exclude<PoolJobOptionName, keyof StartTime>> {
   /** Stops the submission, which then fails with the reason of the signal. It has no effect once `submit` has resolved. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -186,7 +203,8 @@ export interface CloseOptions {
 }
 
 /** The options of a job, and the values for its code. */
-export interface SubmitOptions<P = Params> extends Omit<JobOptions, 'env'>, PlaceOptions, KeyOption {
+export interface SubmitOptions<P = Params>
+  extends Omit<JobOptions, 'env' | keyof StartTime>, StartTime, PlaceOptions, KeyOption {
   /** The second argument of the function. */
   readonly params?: P;
   /** Stops the call, which then fails with the reason of the signal. `map` and `run` also cancel their job, unless it has an `idempotencyKey`. */
@@ -196,7 +214,7 @@ export interface SubmitOptions<P = Params> extends Omit<JobOptions, 'env'>, Plac
 /** The options of `map` and `mapSettled`. They omit the options that need the complete input or a job that is kept. */
 export interface MapOptions<P = Params> extends Omit<
   SubmitOptions<P>,
-  'tolerate' | 'halt' | 'reuse' | 'resume' | 'sample' | 'keep' | 'idempotencyKey'
+  'tolerate' | 'halt' | 'reuse' | 'resume' | 'sample' | 'keep' | 'idempotencyKey' | keyof StartTime
 > {
   /** With false, each result arrives as soon as it exists (default: true, the order of the items). */
   readonly ordered?: boolean;

@@ -100,12 +100,10 @@ async function openLocalPool(
   options: PoolOptions,
   application: ModulesContainer,
 ): Promise<OpenPool> {
-  const caller = await LocalCaller.create(
-    module,
-    { ...options, sandbox: options.sandbox ?? connection.sandbox },
-    application,
-  );
-  return { caller, submitter: new LocalSubmitter(connection, caller, options, module.name) };
+  const identity = options.name ?? module.name;
+  const sandbox = options.sandbox ?? connection.sandbox;
+  const caller = await LocalCaller.create(module, { ...options, sandbox }, application, connection, identity);
+  return { caller, submitter: new LocalSubmitter(connection, caller, options, identity) };
 }
 
 async function openPool(

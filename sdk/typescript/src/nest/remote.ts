@@ -2,6 +2,7 @@
 import * as common from '@nestjs/common';
 import type { Caller } from '../pool/caller.js';
 import { isError } from '../pool/error-values.js';
+import type { PoolCallOptions } from '../types.js';
 import { httpClassesKey, joinCallName } from './provider-host.js';
 
 /** The class of a provider. It can be abstract, if the module provides it with `useClass`. */
@@ -41,13 +42,13 @@ const absentMembers = new Set([
   'onApplicationShutdown',
 ]);
 
-/** For each remote provider, a function that creates it again with a signal. */
-const factories = new WeakMap<object, (signal: AbortSignal) => object>();
+/** For each remote provider, a function that creates it again with further options. */
+const factories = new WeakMap<object, (options: PoolCallOptions) => object>();
 
 /** It is a proxy, because a method that is an arrow function exists only in an instance. @internal */
-export function createRemote(caller: Caller, provider: ProviderClass, signal?: AbortSignal): object {
+export function createRemote(caller: Caller, provider: ProviderClass, options: PoolCallOptions = {}): object {
   const call = (method: string, args: unknown[]): Promise<unknown> =>
-    caller.call(joinCallName(provider.name, method), args, signal).catch((thrown: unknown) => {
+    caller.call(joinCallName(provider.name, method), args, options).catch((thrown: unknown) => {
       throw restoreHttpException(thrown);
     });
   const remote = new Proxy(
@@ -59,7 +60,7 @@ export function createRemote(caller: Caller, provider: ProviderClass, signal?: A
           : (...args: unknown[]) => call(key, args),
     },
   );
-  factories.set(remote, (given) => createRemote(caller, provider, given));
+  factories.set(remote, (given) => createRemote(caller, provider, { ...options, ...given }));
   return remote;
 }
 
@@ -69,7 +70,14 @@ export function createRemote(caller: Caller, provider: ProviderClass, signal?: A
  * @example await withSignal(this.thumbnails, AbortSignal.timeout(5_000)).make(photo);
  */
 export const withSignal = <T extends object>(remote: T, signal: AbortSignal): T =>
-  (factories.get(remote)?.(signal) ?? remote) as T;
+  (factories.get(remote)?.({ signal }) ?? remote) as T;
+
+/**
+ * Returns the same remote provider, whose calls belong to this tenant. It can be combined with {@link withSignal}.
+ * @example await withTenant(this.thumbnails, user.company).make(photo);
+ */
+export const withTenant = <T extends object>(remote: T, tenant: string): T =>
+  (factories.get(remote)?.({ tenant }) ?? remote) as T;
 
 /** The list comes from a node, which can be hostile. */
 const classesMax = 100;

@@ -11,7 +11,18 @@ const lastEventsMs = 2_000;
 /** Time for which a job may wait without a warning (ms). */
 const silentWaitMs = 3_000;
 /** The reasons to wait that follow from the job itself, or that are usual in a busy cluster. */
-const usualWaits = new Set(['concurrency', 'rate', 'retry', 'input', 'steps', 'slots', 'files', 'fetch']);
+const usualWaits = new Set([
+  'concurrency',
+  'rate',
+  'quota',
+  'delay',
+  'retry',
+  'input',
+  'steps',
+  'slots',
+  'files',
+  'fetch',
+]);
 
 interface WatchOptions {
   readonly showsOutput: boolean;

@@ -1,11 +1,12 @@
 import { createHash } from 'node:crypto';
 import { basename, relative } from 'node:path';
 import type { Connection } from '../connection.js';
-import { type Launch, isUrl } from '../launcher.js';
+import { type Launch, type StartedJob, isUrl } from '../launcher.js';
 import { openInput } from '../map.js';
 import { Dispatcher } from '../pool/dispatcher.js';
 import type { OpenPool } from '../pool/caller.js';
 import { type LaunchJob, PoolJobs } from '../pool/pool-jobs.js';
+import { PoolQuotas, type QuotaOptions } from '../pool/pool-quotas.js';
 import type { SessionContext } from '../pool/wire.js';
 import { type PoolSource, createWorkerScript } from '../pool/worker-script.js';
 import type { PoolOptions } from '../types.js';
@@ -32,10 +33,15 @@ export class OpenPools {
     const processContext = readProcessContext();
     const secrets = selectVariables(options.env, processContext).values;
     const common = describePool(source, options);
-    const launch = describeSession(common);
+    const identity = options.name ?? identifySource(source, processContext.folder);
+    const quotas = new PoolQuotas(identity, options);
+    const startSession = async (signal: AbortSignal, tenant: string | undefined): Promise<StartedJob> => {
+      const launch = describeSession(common, quotas.describeSession(tenant));
+      return { ...(await this.launcher.launch(launch, processContext, signal)), secrets };
+    };
     const pool = new Dispatcher(
       this.connection,
-      async (signal) => ({ ...(await this.launcher.launch(launch, processContext, signal)), secrets }),
+      startSession,
       { ...options, name: common.options.name },
       this.launcher.warn,
     );
@@ -43,13 +49,17 @@ export class OpenPools {
     this.#all.add(pool);
     void pool.closed.then(() => this.#forget(pool));
     const launchJob: LaunchJob = ({ options: own, ...input }, signal) => {
-      const job: Launch = { ...common, options: { ...common.options, ...own }, ...input, lifetime: 'detached' };
+      const job: Launch = {
+        ...common,
+        options: { ...common.options, ...own, ...quotas.describeJob(own) },
+        ...input,
+        lifetime: 'detached',
+      };
       return this.launcher.launch(job, processContext, signal);
     };
-    const identity = options.name ?? identifySource(source, processContext.folder);
     const submitter = new PoolJobs(this.connection, launchJob, identity);
     // A submission that has begun can still need the packed code.
-    void pool.closed.then(() => submitter.close()).then(() => this.launcher.forget(launch.code));
+    void pool.closed.then(() => submitter.close()).then(() => this.launcher.forget(common.code));
     return { caller: pool, submitter };
   }
 
@@ -77,7 +87,8 @@ function identifySource(source: PoolSource, folder: string): string {
 }
 
 /** Returns what the sessions and the jobs of a pool have in common. It includes all of the worker key, so they can share their workers. */
-function describePool(source: PoolSource, { maxQueue: _, ...given }: PoolOptions): PoolLaunch {
+function describePool(source: PoolSource, pool: PoolOptions): PoolLaunch {
+  const { maxQueue: _, rate: __, quotas: ___, perTenant: ____, ...given } = pool;
   const options = {
     name: 'file' in source ? basename(source.file) : source.function.name || 'pool',
     // Without this, more workers than slots cause a note with advice for `das run`.
@@ -90,9 +101,10 @@ function describePool(source: PoolSource, { maxQueue: _, ...given }: PoolOptions
   return { code: createWorkerScript(source), options };
 }
 
-function describeSession({ code, options: { retries = 0, ...common } }: PoolLaunch): Launch {
+function describeSession({ code, options: { retries = 0, ...common } }: PoolLaunch, quotas: QuotaOptions): Launch {
   const options = {
     ...common,
+    ...quotas,
     retries,
     // The exception of the last try becomes the result of the call, so the script needs this number too.
     context: { poolSession: { retries } } satisfies SessionContext,

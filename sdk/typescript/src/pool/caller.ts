@@ -1,5 +1,5 @@
 import type { Job } from '../job.js';
-import type { PoolSubmitOptions } from '../types.js';
+import type { PoolCallOptions, PoolSubmitOptions } from '../types.js';
 
 /** Runs the calls of a pool. It sends them to the cluster, or runs them in this process for a test. */
 export interface Caller {
@@ -11,7 +11,7 @@ export interface Caller {
   start(providers: readonly string[], waitMs?: number): Promise<boolean>;
   /** Returns the reason why the pool cannot run calls, or undefined if it can. Takes at most `timeoutMs`, and never rejects. */
   findObstacle(timeoutMs: number): Promise<string | undefined>;
-  call(name: string, args: readonly unknown[], signal?: AbortSignal): Promise<unknown>;
+  call(name: string, args: readonly unknown[], options: PoolCallOptions): Promise<unknown>;
   /** Waits at most `graceMs` for the unsettled calls, lets the others fail, and stops the workers. */
   close(graceMs: number): Promise<void>;
 }

@@ -105,7 +105,9 @@ async function passTurns(): Promise<void> {
 
 function setUp(options: PoolOptions = {}) {
   const cluster = new FakeCluster();
-  const startJob = jest.fn(async () => toStartedJob({ id: String(cluster.jobs.push(new FakeJob()) - 1) }, {}));
+  const startJob = jest.fn(async (_signal: AbortSignal, _tenant?: string) =>
+    toStartedJob({ id: String(cluster.jobs.push(new FakeJob()) - 1) }, {}),
+  );
   const open = {
     caller: new Dispatcher(cluster, startJob, options),
     submitter: new PoolJobs(cluster, jest.fn(), 'pool'),
@@ -343,5 +345,46 @@ describe('a pool', () => {
       message: 'item 1 failed: RangeError: odd',
       cause: { n: 7 },
     });
+  });
+});
+
+describe('the tenants of a pool', () => {
+  it('have one session each, which ends when it is idle', async () => {
+    const { cluster, pool, startJob } = setUp();
+    const acme = pool.with({ tenant: 'acme' }).with({ signal: new AbortController().signal });
+    const first = [acme.run('negate', 1), acme.map('negate', [2], { tenant: undefined }).next()];
+    await (await cluster.waitForItems(0, 2)).run(0, 1);
+    await Promise.all(first);
+    const slow = Array.fromAsync(pool.map('negate', [3], { tenant: 'bolt' }));
+    const busy = await cluster.waitForItems(1, 1);
+    for (let seconds = 0; seconds < 60; seconds++) {
+      expect(cluster.jobs[0]?.state).toBe('running');
+      // The client drops a stream that stays silent.
+      for (const job of cluster.jobs) job.send({ cursor: 'next' });
+      await passTurns();
+      cluster.clock.advance(1_000);
+    }
+    await until(() => cluster.jobs[0]?.state === 'succeeded');
+    await busy.run(0);
+    expect(await slow).toEqual([-3]);
+    const later = acme.run('negate', 4);
+    await (await cluster.waitForItems(2, 1)).run(0);
+    expect(await later).toBe(-4);
+    expect(startJob.mock.calls.map(([, tenant]) => tenant)).toEqual(['acme', 'bolt', 'acme']);
+    await pool.close();
+    expect(cluster.jobs.map(({ state }) => state)).toEqual(['succeeded', 'succeeded', 'succeeded']);
+  });
+
+  it('share `maxQueue`, and end with the pool', async () => {
+    const { cluster, pool } = setUp({ maxQueue: 2 });
+    const calls = ['acme', 'bolt'].map((tenant) => settle(pool.with({ tenant }).run('negate', 1)));
+    await expect(pool.run('negate', 1)).rejects.toThrow('maxQueue');
+    await cluster.waitForItems(0, 1);
+    await cluster.waitForItems(1, 1);
+    const closing = pool.close({ graceMs: 10 });
+    cluster.clock.advance(10);
+    await closing;
+    expect(await Promise.all(calls)).toMatchObject([{ name: 'AbortError' }, { name: 'AbortError' }]);
+    expect(cluster.jobs.map(({ state }) => state)).toEqual(['cancelled', 'cancelled']);
   });
 });

@@ -1,5 +1,6 @@
 /* An error keeps its name, its message, its stack, its cause and its own fields. instances.ts converts the errors of registered classes. */
 import { Fail } from '../fail.js';
+import { Retry } from '../retry.js';
 import { type ValueRecord, createRecordReviver, getTag, prepareKey } from './records.js';
 
 const builtInClasses = [EvalError, RangeError, ReferenceError, SyntaxError, TypeError, URIError];
@@ -45,6 +46,7 @@ export const createError = (name: unknown): Error => Object.assign(constructErro
 function constructError(name: unknown): Error {
   if (name === 'AggregateError') return new AggregateError([]);
   if (name === 'Fail') return new Fail();
+  if (name === 'Retry') return new Retry();
   return new (builtInClasses.find((known) => known.name === name) ?? Error)();
 }
 

@@ -8,7 +8,7 @@ export async function* mapCalls<Result>(
   caller: Caller,
   name: string,
   items: Iterable<unknown> | AsyncIterable<unknown>,
-  { signal, ...options }: PoolMapOptions,
+  { signal, tenant, ...options }: PoolMapOptions,
 ): AsyncGenerator<Result, void> {
   if ('batchSize' in options && options.batchSize !== undefined)
     throw new TypeError(
@@ -16,7 +16,7 @@ export async function* mapCalls<Result>(
     );
   signal?.throwIfAborted();
   const stop = new AbortController();
-  const runner = createCallRunner<Result>(caller, name, stop.signal);
+  const runner = createCallRunner<Result>(caller, name, tenant, stop.signal);
   const window = new ReadAhead(toReadAheadOptions(options), stop.signal, runner);
   const abort = (): void => stop.abort(signal?.reason);
   signal?.addEventListener('abort', abort);
@@ -35,7 +35,12 @@ export async function* mapCalls<Result>(
 }
 
 /** Starts only as many calls as keep the workers busy. So the calls of other callers do not wait behind a long input. */
-function createCallRunner<Result>(caller: Caller, name: string, signal: AbortSignal): ItemRunner<unknown, Result> {
+function createCallRunner<Result>(
+  caller: Caller,
+  name: string,
+  tenant: string | undefined,
+  signal: AbortSignal,
+): ItemRunner<unknown, Result> {
   // With one signal for all running calls, each listener would have to search a long list when it is removed.
   const running = new Set<AbortController>();
   signal.addEventListener('abort', () => running.forEach((call) => call.abort(signal.reason)));
@@ -45,7 +50,11 @@ function createCallRunner<Result>(caller: Caller, name: string, signal: AbortSig
       const stop = new AbortController();
       running.add(stop);
       try {
-        return { status: 'fulfilled', index, value: (await caller.call(name, [item], stop.signal)) as Result };
+        return {
+          status: 'fulfilled',
+          index,
+          value: (await caller.call(name, [item], { signal: stop.signal, tenant })) as Result,
+        };
       } catch (thrown) {
         return { status: 'rejected', index, reason: ItemError.fromThrown(index, thrown) };
       } finally {

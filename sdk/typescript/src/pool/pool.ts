@@ -4,9 +4,9 @@ import type {
   BatchItem,
   BatchOption,
   BatchResult,
-  CallOptions,
   CloseOptions,
   Items,
+  PoolCallOptions,
   PoolMapOptions,
   PoolSubmitOptions,
   Readiness,
@@ -39,12 +39,12 @@ const defaultGraceMs = 30_000;
  */
 export class Pool<Module = Record<string, AnyFunction>> {
   readonly #open: OpenPool;
-  readonly #signal: AbortSignal | undefined;
+  readonly #options: PoolCallOptions;
 
   /** @internal */
-  constructor(open: OpenPool, signal?: AbortSignal) {
+  constructor(open: OpenPool, options: PoolCallOptions = {}) {
     this.#open = open;
-    this.#signal = signal;
+    this.#options = options;
   }
 
   /**
@@ -53,7 +53,7 @@ export class Pool<Module = Record<string, AnyFunction>> {
    * @throws the error of the module; TypeError if the code cannot be sent; CallError, WorkspaceError, ProblemError, NoClusterError.
    */
   start({ waitMs }: StartOptions = {}): Promise<boolean> {
-    const signal = this.#signal;
+    const { signal } = this.#options;
     return unlessAborted(signal, this.#open.caller.start([], waitMs), () => signal?.reason as Error);
   }
 
@@ -76,7 +76,7 @@ export class Pool<Module = Record<string, AnyFunction>> {
     name: Name,
     ...args: ArgumentsOf<Module[Name]>
   ): Promise<ResultOf<Module[Name]>> {
-    return this.#open.caller.call(name, args, this.#signal) as Promise<ResultOf<Module[Name]>>;
+    return this.#open.caller.call(name, args, this.#options) as Promise<ResultOf<Module[Name]>>;
   }
 
   /**
@@ -88,7 +88,7 @@ export class Pool<Module = Record<string, AnyFunction>> {
     items: Iterable<ArgumentsOf<Module[Name]>[0]> | AsyncIterable<ArgumentsOf<Module[Name]>[0]>,
     options: PoolMapOptions = {},
   ): AsyncGenerator<ResultOf<Module[Name]>, void> {
-    return mapCalls(this.#open.caller, name, items, { signal: this.#signal, ...options });
+    return mapCalls(this.#open.caller, name, items, this.#complete(options));
   }
 
   /**
@@ -109,20 +109,26 @@ export class Pool<Module = Record<string, AnyFunction>> {
     options: PoolSubmitOptions & BatchOption,
   ): Promise<BatchJobOf<Module[Name]>>;
   submit(name: string, items: Items<unknown>, options: PoolSubmitOptions = {}): Promise<Job> {
-    return this.#open.submitter.submit(name, items, { signal: this.#signal, ...options });
+    return this.#open.submitter.submit(name, items, this.#complete(options));
   }
 
   /**
-   * Returns the same pool with options for its calls.
+   * Returns the same pool with options for its calls and jobs. It keeps the other options of an earlier `with`.
    * @example await images.with({ signal: AbortSignal.timeout(5_000) }).run('thumbnail', 'a.jpg');
    */
-  with({ signal }: CallOptions): Pool<Module> {
-    return new Pool(this.#open, signal);
+  with(options: PoolCallOptions): Pool<Module> {
+    return new Pool(this.#open, this.#complete(options));
   }
 
   /** Waits for the unsettled calls and submissions. Later ones fail, but the jobs of `submit` continue. A program can also just end. */
   async close({ graceMs = defaultGraceMs }: CloseOptions = {}): Promise<void> {
     await Promise.all([this.#open.submitter.close(), this.#open.caller.close(graceMs)]);
+  }
+
+  /** An undefined tenant must not free a call from the limits of the tenant that `with` has named. */
+  #complete<Options extends PoolCallOptions>(options: Options): Options {
+    const { signal = this.#options.signal, tenant = this.#options.tenant } = options;
+    return { ...options, signal, tenant };
   }
 }
 
@@ -167,7 +173,7 @@ export class FunctionPool<F extends AnyFunction> {
   }
 
   /** See {@link Pool.with}. */
-  with(options: CallOptions): FunctionPool<F> {
+  with(options: PoolCallOptions): FunctionPool<F> {
     return new FunctionPool(this.#pool.with(options));
   }
 

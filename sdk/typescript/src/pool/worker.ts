@@ -4,6 +4,7 @@ import { readEnvironment } from '@das/platform/basics';
 import { isFinal } from '../fail.js';
 import { runAsRepeat } from '../is-repeat.js';
 import { encodeBatch } from './batches.js';
+import { explainPauses, readPause } from '../retry.js';
 import { type CapturedContext, restoreContext } from './contexts.js';
 import { type Guards, type WorkerGaps, guardWorker } from './guards/guard-worker.js';
 import { type Envelope, type JobContext, isEnvelope } from './job-format.js';
@@ -118,6 +119,8 @@ class ItemRunner {
       const call = () => this.runCode(item.context, () => callTarget(target, item.name, args));
       result = encodeValue(await runInTrace(item.trace, call), 'result');
     } catch (thrown) {
+      // Only the cluster can pause the other calls, and only it counts the pauses.
+      if (readPause(thrown) !== undefined) throw explainPauses(thrown);
       if (this.das.attempt <= retries && !isFinal(thrown)) throw thrown;
       const { value, spans } = maskSecrets(encodeThrown(thrown), this.secrets);
       return { ...(await this.#store(value)), isThrown: true, masked: spans, ...(isOfLoad && { isOfLoad }) };

@@ -4,10 +4,12 @@ import { Connection } from '../../connection.js';
 import { Job } from '../../job.js';
 import type { JobEndedEvent, JobEndedSource } from '../job-ended-listener.js';
 import { LocalJob, type LocalPlan } from './local-job.js';
+import { LocalQuotas } from './local-quotas.js';
 import { createProblem } from './local-replies.js';
 
 /** The client with `local: true`. It has the jobs of the pools, which run in this process. All else needs a cluster, and fails. */
 export class LocalConnection extends Connection {
+  readonly quotas = new LocalQuotas(this.clock);
   readonly #jobs = new Map<string, LocalJob>();
   readonly #keys = new Map<string, { readonly job: LocalJob; readonly input: string }>();
   readonly #ended: JobView[] = [];

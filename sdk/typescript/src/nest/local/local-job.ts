@@ -8,8 +8,11 @@ import { runAsRepeat } from '../../is-repeat.js';
 import type { JobSource } from '../../job-source.js';
 import { isError } from '../../pool/error-values.js';
 import { type EncodedValue, decodeValue } from '../../pool/values.js';
-import type { PoolSubmitOptions, Settled } from '../../types.js';
+import { readPause } from '../../retry.js';
+import type { PoolSubmitOptions, Settled, StartTime } from '../../types.js';
+import type { LocalQuotas } from './local-quotas.js';
 import { createProblem, describeFailure, localFields } from './local-replies.js';
+import { LocalSchedule, type Schedule } from './local-schedule.js';
 
 /** The work of a local job. A retry gets the same plan, with the outcomes that it keeps. */
 export interface LocalPlan {
@@ -22,23 +25,32 @@ export interface LocalPlan {
   /** Makes one call. Resolves with the result or the error of each item. Without `batchSize`, it gets one item. */
   readonly run: (items: readonly EncodedValue[]) => Promise<ReadonlyArray<EncodedValue | Error>>;
   readonly options: Pick<PoolSubmitOptions, 'name' | 'metadata' | 'retries' | 'tolerate' | 'batchSize'>;
+  readonly schedule: Schedule;
   readonly retry?: { readonly of: string; readonly kept: readonly (Outcome | undefined)[] };
 }
 
+/** The result of an item, or its error. `isPause` is set if it has paused its quota. */
+type Try = EncodedValue | { readonly thrown: unknown; readonly isPause: boolean };
+
 type Outcome = { readonly read: () => unknown } | { readonly error: Failure };
+
+/** A request for a pause that was not granted ends its item, whatever retries are left. */
+const isLast = (thrown: unknown): boolean => isFinal(thrown) || readPause(thrown) !== undefined;
 
 /** The job cannot import the class that creates it. */
 interface LocalOwner {
   readonly clock: Clock;
+  readonly quotas: LocalQuotas;
   startJob(plan: LocalPlan, key: string | undefined, input: string): JobSource;
 }
 
-/** A job that runs its items one after the other in this process, for a test. It repeats a failed item without a pause. */
+/** A job that runs its items one after the other in this process, for a test. It repeats a failed item at once, unless that has paused its quota. */
 export class LocalJob implements JobSource {
   readonly facts: CodeFacts;
   readonly #outcomes: Outcome[] = [];
   readonly #waiting = new Set<Condition>();
   readonly #createdAt: string;
+  readonly #schedule: LocalSchedule;
   #repeated = 0;
   #end: Pick<JobView, 'state' | 'finishedAt' | 'failure'> | undefined;
 
@@ -49,18 +61,13 @@ export class LocalJob implements JobSource {
   ) {
     this.facts = plan.facts;
     this.#createdAt = this.#formatNow();
+    this.#schedule = new LocalSchedule(owner.quotas, owner.clock, plan.schedule);
   }
 
   /** Runs the items until the job ends or is cancelled. Resolves with the ended job, and never fails. */
   async run(): Promise<JobView> {
-    const { items, options, retry } = this.plan;
-    while (this.#outcomes.length < items.length && this.#end === undefined) {
-      const from = this.#outcomes.length;
-      const kept = retry?.kept[from];
-      const outcomes = kept ? [kept] : await this.#tryItems(from, this.#findCallEnd(from), 0);
-      if (this.#end === undefined) this.#outcomes.push(...outcomes);
-      this.#notify();
-    }
+    const { items, options } = this.plan;
+    await this.#schedule.runJob(() => this.#runItems());
     const failures = this.#listFailures();
     const hasFailed = failures.length > countTolerated(options.tolerate ?? jobDefaults.tolerate, items.length);
     return this.#finish(hasFailed ? { state: 'failed', failure: failures[0] } : { state: 'succeeded' });
@@ -99,13 +106,20 @@ export class LocalJob implements JobSource {
     return this.read();
   }
 
+  async reschedule(start: StartTime): Promise<JobView> {
+    if (this.#end !== undefined) throw createProblem('JOB_ENDED', `job ${this.id} has ended`);
+    this.#schedule.move(start);
+    return this.read();
+  }
+
   retry(key: string | undefined): Promise<JobSource> {
     const { id, plan } = this;
     const kept = this.#outcomes.map((outcome) => ('read' in outcome ? outcome : undefined));
     if (this.#end === undefined) return Promise.reject(createProblem('JOB_UNFINISHED', `job ${id} is running`));
     if (this.#end.state === 'succeeded' && !kept.includes(undefined))
       return Promise.reject(createProblem('RETRY_NOTHING', `all items of job ${id} have succeeded`));
-    return Promise.resolve(this.owner.startJob({ ...plan, retry: { of: id, kept } }, key, `retry of ${id}`));
+    const schedule = { ...plan.schedule, delayMs: undefined, startAt: undefined };
+    return Promise.resolve(this.owner.startJob({ ...plan, schedule, retry: { of: id, kept } }, key, `retry of ${id}`));
   }
 
   /** A local job has no faster way to its results. */
@@ -130,6 +144,17 @@ export class LocalJob implements JobSource {
     throw new TypeError(`job ${this.id} runs no command, so it has no output`);
   }
 
+  async #runItems(): Promise<void> {
+    const { items, retry } = this.plan;
+    while (this.#outcomes.length < items.length && this.#end === undefined) {
+      const from = this.#outcomes.length;
+      const kept = retry?.kept[from];
+      const outcomes = kept ? [kept] : await this.#tryItems(from, this.#findCallEnd(from), 0, 0);
+      if (this.#end === undefined) this.#outcomes.push(...outcomes);
+      this.#notify();
+    }
+  }
+
   /** A batch ends before an item whose result a retry keeps. */
   #findCallEnd(from: number): number {
     const { items, options, retry } = this.plan;
@@ -139,25 +164,31 @@ export class LocalJob implements JobSource {
     return to;
   }
 
-  /** Runs the items in one call, and retries each failed item alone. `failures` is the number of their earlier tries. */
-  async #tryItems(from: number, to: number, failures: number): Promise<Outcome[]> {
-    const { items, options, retry, hasEffects } = this.plan;
+  /** Runs the items in one call, and retries each failed item alone. `failures` counts their earlier tries, and includes `pauses`. */
+  async #tryItems(from: number, to: number, failures: number, pauses: number): Promise<Outcome[]> {
+    const { options, hasEffects } = this.plan;
     const { retries = options.batchSize === undefined ? jobDefaults.retries : 0 } = options;
     if (failures === 1 && hasEffects) this.#repeated++;
-    const run = () => this.plan.run(items.slice(from, to));
-    const results = await (failures > 0 || retry ? runAsRepeat(run) : run()).then(
-      (all) => all.map((one) => (isError(one) ? { thrown: one } : one)),
-      (thrown: unknown) => Array<{ thrown: unknown }>(to - from).fill({ thrown }),
-    );
+    const results = await this.#schedule.runCall(() => this.#call(from, to, failures, pauses));
     const outcomes: Outcome[] = [];
     for (const [at, result] of results.entries()) {
       const item = from + at;
       if (!('thrown' in result)) outcomes.push({ read: () => decodeValue(result, 'result') });
-      else if (failures >= retries || isFinal(result.thrown) || this.#end !== undefined)
+      else if ((!result.isPause && (failures - pauses >= retries || isLast(result.thrown))) || this.#end !== undefined)
         outcomes.push({ error: describeFailure(result.thrown, item) });
-      else outcomes.push(...(await this.#tryItems(item, item + 1, failures + 1)));
+      else outcomes.push(...(await this.#tryItems(item, item + 1, failures + 1, pauses + Number(result.isPause))));
     }
     return outcomes;
+  }
+
+  /** A pause must begin before the call frees its quota for other items. */
+  #call(from: number, to: number, failures: number, pauses: number): Promise<Try[]> {
+    const run = () => this.plan.run(this.plan.items.slice(from, to));
+    const fail = (thrown: unknown): Try => ({ thrown, isPause: this.#schedule.pause(thrown, pauses) });
+    return (failures > 0 || this.plan.retry ? runAsRepeat(run) : run()).then(
+      (all) => all.map((one) => (isError(one) ? fail(one) : one)),
+      (thrown: unknown) => Array<Try>(to - from).fill(fail(thrown)),
+    );
   }
 
   async *#readOutcomes(signal: AbortSignal): AsyncGenerator<Settled<unknown>, void> {
@@ -177,6 +208,7 @@ export class LocalJob implements JobSource {
 
   #finish(end: Pick<JobView, 'state' | 'failure'>): JobView {
     this.#end ??= { ...end, finishedAt: this.#formatNow() };
+    this.#schedule.stop();
     this.#notify();
     return this.#toView();
   }
@@ -207,6 +239,7 @@ export class LocalJob implements JobSource {
       items: { total: items.length, final: true, committed: this.#outcomes.length - failed, failed },
       ...(repeats > 0 && { repeated: { items: repeats, byCause: { retry: repeats }, isUpperBound: false } }),
       createdAt: this.#createdAt,
+      ...this.#schedule.describe(),
       ...this.#end,
     };
   }

@@ -1,6 +1,14 @@
 /* The replies of a cluster, imitated for the jobs that run in the process of a test. */
 import { ProblemError } from '@das/api-client';
-import { type ErrorCode, type Failure, type JobView, errorCodes, limits } from '@das/contracts';
+import {
+  type ErrorCode,
+  type Failure,
+  type Fault,
+  type JobView,
+  type Problem,
+  errorCodes,
+  limits,
+} from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import { isError } from '../../pool/error-values.js';
 
@@ -13,8 +21,11 @@ export const localFields = {
   openParts: 0,
 } as const satisfies Partial<JobView>;
 
-export const createProblem = (code: ErrorCode, detail: string): ProblemError =>
-  new ProblemError({ ...errorCodes[code], type: `urn:das-node:error:${code}`, code, detail });
+export const createProblem = (code: ErrorCode, detail: string, more?: Pick<Problem, 'field' | 'hint'>): ProblemError =>
+  new ProblemError({ ...errorCodes[code], type: `urn:das-node:error:${code}`, code, detail, ...more });
+
+export const toProblemError = ({ code, message, details: { field, hint } }: Fault): ProblemError =>
+  createProblem(code, message, { field, hint });
 
 /** As in the cluster, only the text, the code and the causes of the error remain. */
 export function describeFailure(thrown: unknown, item: number): Failure {

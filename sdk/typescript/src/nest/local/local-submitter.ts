@@ -9,6 +9,7 @@ import { type EncodedValue, encodeValue } from '../../pool/values.js';
 import type { PoolOptions, PoolSubmitOptions } from '../../types.js';
 import type { LocalCaller } from '../local-caller.js';
 import type { LocalConnection } from './local-connection.js';
+import { parseSchedule } from './local-schedule.js';
 
 /** Runs the jobs of one pool in this process, for tests. It refuses what a cluster would refuse, so that a test notices it. */
 export class LocalSubmitter implements Submitter {
@@ -16,7 +17,7 @@ export class LocalSubmitter implements Submitter {
     private readonly connection: LocalConnection,
     private readonly caller: LocalCaller,
     private readonly pool: PoolOptions,
-    private readonly moduleName: string,
+    private readonly identity: string,
   ) {}
 
   submit(call: string, items: Iterable<unknown> | AsyncIterable<unknown>, given: PoolSubmitOptions): Promise<Job> {
@@ -26,22 +27,23 @@ export class LocalSubmitter implements Submitter {
       const context = captureContext();
       const copies = await Array.fromAsync(convertItems(items, copyItem, signal));
       const options = { ...given, retries: given.retries ?? this.pool.retries };
+      const schedule = parseSchedule(
+        { ...given, ...this.caller.poolQuotas.describeJob(given) },
+        this.connection.clock.now(),
+      );
       const plan = {
         call,
         facts: { isSandboxed: true },
         hasEffects: this.pool.network === true || (this.pool.write ?? []).length > 0,
         options,
+        schedule,
         items: copies,
         run: async (batch: readonly EncodedValue[]) =>
           given.batchSize === undefined
             ? [await this.caller.runItem(call, batch[0]!, context)]
             : this.caller.runBatch(call, batch, context),
       };
-      const { id } = this.connection.startJob(
-        plan,
-        given.idempotencyKey,
-        describeInput([this.pool.name ?? this.moduleName, call], copies),
-      );
+      const { id } = this.connection.startJob(plan, given.idempotencyKey, describeInput([this.identity, call], copies));
       return this.connection.openJob(id);
     });
   }
