@@ -35,7 +35,8 @@ export function countNextItems(
     burst: describeBurst(state, job),
   };
   const config = (source === 'extra' ? getExtraCutConfig : getGrownCutConfig)(state, job);
-  const items = batchSize === undefined ? calculatePartItems(input, config) : calculateBatchedItems(input, config, batchSize);
+  const items =
+    batchSize === undefined ? calculatePartItems(input, config) : calculateBatchedItems(input, config, batchSize);
   return Math.min(items, countQuotaItemsMax(job));
 }
 
