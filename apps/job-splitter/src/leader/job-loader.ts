@@ -58,15 +58,19 @@ export class JobLoader {
   }
 
   /** Returns a page of the readable jobs that have not ended, and the position of the next page. The last page removes outdated caches. */
-  async readJobs(after?: JobId): Promise<{ jobs: LoadedJob[]; next: JobId | undefined }> {
-    const { body } = await this.bus.request(loadJobs, { ...known, ...(after !== undefined && { after }) });
+  async readJobs(after?: JobId, isUrgent?: true): Promise<{ jobs: LoadedJob[]; next: JobId | undefined }> {
+    const { body } = await this.bus.request(loadJobs, {
+      ...known,
+      ...(after !== undefined && { after }),
+      ...(isUrgent && { isUrgent }),
+    });
     if (after === undefined) this.#unlisted = new Set([...this.#sizes.keys(), ...this.#unreadable]);
     for (const { record } of body.jobs) {
       this.#unlisted.delete(record.spec.job);
       this.#unreadable.delete(record.spec.job);
     }
     const next = body.more ? body.jobs.at(-1)?.record.spec.job : undefined;
-    for (const job of next === undefined ? this.#unlisted : []) {
+    for (const job of next === undefined && !isUrgent ? this.#unlisted : []) {
       this.#sizes.delete(job);
       this.#unreadable.delete(job);
     }

@@ -220,9 +220,9 @@ export class SchedulerShell {
     }
   }
 
-  async #readJobs({ epoch, after }: Of<'readJobs'>): Promise<void> {
+  async #readJobs({ epoch, after, isUrgent }: Of<'readJobs'>): Promise<void> {
     try {
-      this.handle({ kind: 'jobsRead', epoch, ...(await this.#loader.readJobs(after)) });
+      this.handle({ kind: 'jobsRead', epoch, ...(await this.#loader.readJobs(after, isUrgent)) });
     } catch (error) {
       this.context.log.warn({ error: getErrorMessage(error) }, 'leader: the jobs could not be read; retrying');
       this.handle({ kind: 'jobsRead', epoch, jobs: undefined });

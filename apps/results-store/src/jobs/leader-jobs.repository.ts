@@ -21,21 +21,23 @@ type Row = RecordRow & CountsRow & QuotasRow;
 const selectJobs = (more: Sql = empty): Sql =>
   sql`select ${recordColumns}, ${countsColumns}, ${quotasColumn} ${more} from jobs j ${countsJoin}`;
 
+const withFollows = sql`, ${followsColumn}`;
+/** A job without items can have started its only step. */
+const andUrgent = sql`and (cut > 0 or items = 0 or state <> 'running'
+  or created_at > (select ${nowMs} - ${inline(limits.urgentJobsMs)}))`;
+
 /** Reads the jobs that the leader must know. */
 @Injectable()
 export class LeaderJobsRepository {
   constructor(private readonly db: Database) {}
 
-  async loadJobs({ after, job, newOptions }: RequestOf<typeof loadJobs>): Promise<Page> {
+  async loadJobs({ after, job, isUrgent = false, newOptions }: RequestOf<typeof loadJobs>): Promise<Page> {
     if (job !== undefined)
-      return toPage(
-        await this.db.query<Row>(sql`${selectJobs(sql`, ${followsColumn}`)} where id = ${job}`),
-        newOptions,
-      );
+      return toPage(await this.db.query<Row>(sql`${selectJobs(withFollows)} where id = ${job}`), newOptions);
     const isLater = after ? sql`and (created_at, id) > (select created_at, id from jobs where id = ${after})` : empty;
     const rows = await this.db.query<Row>(
-      sql`${selectJobs()} where finished_at is null and not is_asleep and state <> 'submitted' ${isLater}
-        order by created_at, id limit ${pages.jobsMax + 1}`,
+      sql`${selectJobs(isUrgent ? withFollows : empty)} where finished_at is null and not is_asleep and state <> 'submitted'
+        ${isLater} ${isUrgent ? andUrgent : empty}         order by created_at, id limit ${pages.jobsMax + 1}`,
     );
     return toPage(rows, newOptions);
   }

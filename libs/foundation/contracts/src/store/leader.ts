@@ -139,6 +139,10 @@ export const loadJobs = defineOperation(
   z.object({
     after: jobIdSchema.optional(),
     job: jobIdSchema.optional().describe('return only this job, in any state'),
+    isUrgent: z
+      .boolean()
+      .optional()
+      .describe('only the jobs that have started, and the new ones that no leader may have seen'),
     newOptions,
   }),
   jobsPageSchema,

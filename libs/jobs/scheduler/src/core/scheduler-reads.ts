@@ -48,6 +48,14 @@ export function onJobsRead(
     return [];
   }
   const { pages } = scheduler;
+  if (pages.urgent !== undefined) {
+    pages.urgent = { after: next };
+    scheduler.polling = [...jobs];
+    return continuePoll(scheduler);
+  }
+  // A long backlog takes many seconds to load. Running and new jobs must not wait for that.
+  if (pages.after === undefined && next !== undefined && !scheduler.assigner.jobs.allLoaded)
+    pages.urgent = { after: next };
   for (const { record } of jobs) pages.listed.add(record.spec.job);
   pages.after = next;
   const unlisted =
@@ -67,7 +75,10 @@ function continuePoll(scheduler: SchedulerState): SchedulerEffect[] {
         : processLoadedJob(scheduler, next, true);
     if (effects.length > 0) return effects;
   }
-  const { after, listed } = scheduler.pages;
+  const { after, listed, urgent } = scheduler.pages;
+  if (urgent?.after !== undefined) return [{ kind: 'readJobs', epoch, after: urgent.after, isUrgent: true }];
+  if (urgent !== undefined) scheduler.queue.push({ kind: 'startedLoaded' });
+  scheduler.pages.urgent = undefined;
   if (after !== undefined) return [{ kind: 'readJobs', epoch, after }];
   listed.clear();
   scheduler.polling = undefined;

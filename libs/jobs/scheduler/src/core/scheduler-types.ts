@@ -45,7 +45,12 @@ export interface SchedulerState {
   /** Jobs of the current page that the poll must still read. They are read one at a time. */
   polling: Array<LoadedJob | JobId> | undefined;
   /** The jobs that the pages of the current poll have listed, and the position of its next page, if there is one. */
-  pages: { readonly listed: Set<JobId>; after: JobId | undefined };
+  pages: {
+    readonly listed: Set<JobId>;
+    after: JobId | undefined;
+    /** Set while the poll reads the urgent jobs, with the position of their next page. */
+    urgent?: { readonly after: JobId | undefined } | undefined;
+  };
   /** True while the current poll is paused because too many events are waiting in `queue`. */
   isPollPaused: boolean;
   /** A request for delayed jobs is in progress. */
@@ -164,7 +169,7 @@ export type SchedulerEffect =
   /** Stops attempts. If the request is lost, the node continues to report the attempts, and the request is sent again. */
   | { readonly kind: 'stop'; readonly node: NodeId; readonly request: RequestOf<typeof stopAttempts> }
   | { readonly kind: 'advance'; readonly epoch: number; readonly request: RequestOf<typeof advanceJob> }
-  | { readonly kind: 'readJobs'; readonly epoch: number; readonly after?: JobId }
+  | { readonly kind: 'readJobs'; readonly epoch: number; readonly after?: JobId; readonly isUrgent?: true }
   | { readonly kind: 'wakeJobs' }
   | { readonly kind: 'readJob'; readonly read: JobRead }
   | { readonly kind: 'readParts'; readonly read: PartsRead }

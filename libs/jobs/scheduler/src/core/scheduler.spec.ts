@@ -411,3 +411,37 @@ it('gives the client of an open job a whole lease after an election, and after a
   expect(expiresAt(59_000)).toBe(false);
   expect(expiresAt(60_000)).toBe(true);
 });
+
+describe('a new leader with more than one page of jobs', () => {
+  it('reads the urgent jobs before the second page, but only in its first poll', () => {
+    const read = (next?: typeof job) => harness.do({ kind: 'jobsRead', epoch: 0, jobs: [], next });
+    const later = createJobRecord('later', 1).spec.job;
+    harness.do({ kind: 'poll' });
+    expect(read(job)).toEqual([{ kind: 'readJobs', epoch: 0, after: job, isUrgent: true }]);
+    expect(read(later)).toEqual([{ kind: 'readJobs', epoch: 0, after: later, isUrgent: true }]);
+    expect(read()).toEqual([{ kind: 'readJobs', epoch: 0, after: job }]);
+    expect(read()).toEqual([]);
+    harness.do({ kind: 'poll' });
+    expect(read(job)).toEqual([{ kind: 'readJobs', epoch: 0, after: job }]);
+  });
+});
+
+describe('delayed jobs', () => {
+  it('are asked for one page at a time, until the store has no more', () => {
+    expect(kinds(harness.do({ kind: 'wakeDue' }))).toEqual(['wakeJobs']);
+    expect(harness.do({ kind: 'wakeDue' })).toEqual([]);
+    const wake = (more: boolean) =>
+      kinds(harness.do({ kind: 'jobsWoken', page: { jobs: more ? [loaded] : [], more } }));
+    expect(wake(true)).toEqual(['readParts', 'wakeJobs']);
+    expect(wake(false)).toEqual([]);
+  });
+
+  it('are found by the next poll if the reply is lost, even beside a long backlog', () => {
+    for (let no = 0; no < 600; no += 1)
+      stepScheduler(harness.scheduler, { kind: 'jobCreated', record: createJobRecord(`j${no}`, 1) }, 0);
+    harness.do({ kind: 'allLoaded' });
+    expect(harness.do({ kind: 'poll' })).toEqual([]);
+    harness.do({ kind: 'jobsWoken', page: undefined });
+    expect(kinds(harness.do({ kind: 'poll' }))).toEqual(['readJobs']);
+  });
+});

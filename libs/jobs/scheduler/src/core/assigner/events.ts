@@ -37,6 +37,7 @@ import {
   type JobLoaded,
   type RangeReply,
   type StoreRefusal,
+  onAllLoaded,
   onJobCreated,
   onJobLoaded,
   onRangeRead,
@@ -60,6 +61,8 @@ export type AssignerEvent =
    * All unfinished jobs are loaded. From now on, if a node reports an attempt of a job that is not loaded, the node must stop the attempt.
    */
   | { readonly kind: 'allLoaded' }
+  /** All jobs that have started are loaded. It can precede `allLoaded`. */
+  | { readonly kind: 'startedLoaded' }
   /** The job ended or was deleted. `succeeded` means that all parts are committed, so no node has an attempt to stop. */
   | { readonly kind: 'jobRemoved'; readonly job: JobId; readonly succeeded?: boolean }
   | { readonly kind: 'attemptFinished'; readonly finished: AttemptFinished }
@@ -110,8 +113,9 @@ export function apply(state: AssignerState, event: AssignerEvent, now: number): 
     case 'itemsAdded':
       return onItemsAdded(state, event.job, event, now);
     case 'allLoaded':
-      state.jobs.allLoaded = true;
-      return state.quotas.setAllLoaded();
+      return onAllLoaded(state);
+    case 'startedLoaded':
+      return state.quotas.setStartedLoaded();
     case 'jobLoaded':
       return onJobLoaded(state, event, now);
     case 'jobRemoved':

@@ -120,12 +120,20 @@ export function onJobLoaded(state: AssignerState, event: JobLoaded, now: number)
 
 /**
  * Returns true if the job before this one in the line of its tenant is unknown, because its announcement is late or lost. Both are then
- * read again, so that they start in order. A leader that still loads its jobs starts none of that line anyway.
+ * read again, so that they start in order. A leader that still loads its jobs meets them in their order anyway.
  */
 function awaitEarlierJob({ jobs, outbox }: AssignerState, { follows, spec }: JobRecord): boolean {
-  if (follows === undefined || jobs.has(follows) || !jobs.allLoaded) return false;
-  outbox.loads.add(follows).add(spec.job);
+  if (follows === undefined || jobs.has(follows)) return false;
+  if (jobs.allLoaded) outbox.loads.add(follows).add(spec.job);
+  else jobs.postponed.add(spec.job);
   return true;
+}
+
+export function onAllLoaded({ jobs, quotas, outbox }: AssignerState): void {
+  jobs.allLoaded = true;
+  quotas.setStartedLoaded();
+  for (const id of jobs.postponed) outbox.loads.add(id);
+  jobs.postponed.clear();
 }
 
 /** Replaces the job with the stored version. A part that has changed during the read is then read again. */

@@ -19,6 +19,7 @@ const toIds = ({ jobs }: { jobs: { record: { spec: { job: JobId } } }[] }): JobI
 export function quotaRules(given: NewScenario): void {
   describe('quotas', () => {
     valueRules(given);
+    urgentRules(given);
     pauseRules(given);
   });
   describe('tenants', () => listRules(given));
@@ -79,6 +80,21 @@ function valueRules(given: NewScenario): void {
     expect((await load(s, second.spec.job)).follows).toBe(first);
     await s.assign(first, [0, 1]);
     expect((await load(s, second.spec.job)).follows).toBeUndefined();
+  });
+}
+
+function urgentRules(given: NewScenario): void {
+  it('offer a new leader the started jobs and the newest ones first', async () => {
+    const s = await given();
+    const inLine = { tenant: 'acme', perTenant: { concurrency: 1 } };
+    const started = await create(s, inLine);
+    const waiting = await create(s, inLine);
+    await s.assign(started, [0, 1]);
+    await s.locks?.pass(limits.urgentJobsMs + 1);
+    const newest = await create(s, inLine);
+    const page = await s.store.loadJobs({ newOptions, isUrgent: true });
+    expect(toIds(page)).toEqual([started, newest]);
+    expect(page.jobs[1]?.record.follows).toBe(waiting);
   });
 }
 

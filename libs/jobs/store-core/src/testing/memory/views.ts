@@ -31,23 +31,27 @@ import { findEarlier, toLeaderRecord } from './quotas.js';
 const sortByCreation = (jobs: Iterable<MemoryJob>): MemoryJob[] =>
   [...jobs].sort((a, b) => a.createdAt - b.createdAt || (a.spec.job < b.spec.job ? -1 : 1));
 
-const toPage = (context: MemoryContext, jobs: readonly MemoryJob[]) => ({
-  jobs: jobs.slice(0, pages.jobsMax).map((job) => ({ record: toLeaderRecord(context, job), counts: toJobCounts(job) })),
-  more: jobs.length > pages.jobsMax,
-});
+function toPage(
+  context: MemoryContext,
+  all: readonly MemoryJob[],
+  hasGaps = false,
+): ReturnType<MemoryOperation<'loadJobs'>> {
+  const jobs = all.slice(0, pages.jobsMax).map((job) => ({
+    record: { ...toLeaderRecord(context, job), ...(hasGaps && findEarlier(context, job)) },
+    counts: toJobCounts(job),
+  }));
+  return { jobs, more: all.length > jobs.length };
+}
 
-export const loadJobs: MemoryOperation<'loadJobs'> = (context, { after, job }) => {
-  if (job !== undefined) {
-    const only = context.data.jobs.get(job);
-    if (only === undefined) return { jobs: [], more: false };
-    const record = { ...toLeaderRecord(context, only), ...findEarlier(context, only) };
-    return { jobs: [{ record, counts: toJobCounts(only) }], more: false };
-  }
+export const loadJobs: MemoryOperation<'loadJobs'> = (context, { after, job, isUrgent = false }) => {
+  if (job !== undefined) return toPage(context, [context.data.jobs.get(job) ?? []].flat(), true);
   const all = sortByCreation(context.data.jobs.values());
   const rest = all
     .slice(all.findIndex((j) => j.spec.job === after) + 1)
     .filter(({ state, isAsleep }) => state !== 'submitted' && !isJobEnded(state) && isAsleep !== true);
-  return toPage(context, rest);
+  const mayWait = ({ cut, items, state, createdAt }: MemoryJob): boolean =>
+    cut === 0 && items > 0 && state === 'running' && createdAt <= context.clock.now() - limits.urgentJobsMs;
+  return toPage(context, isUrgent ? rest.filter((one) => !mayWait(one)) : rest, isUrgent);
 };
 
 export const wakeJobs: MemoryOperation<'wakeJobs'> = (context) => {

@@ -184,6 +184,15 @@ describe('the jobs of a tenant', () => {
     expect(listJobs(s.load(first))).toEqual(['first']);
   });
 
+  it('start during the load of a new leader, but not before an earlier job that is still unknown', () => {
+    const s = Leader.withNode(4) as Leader;
+    expect(s.create('new', inLine, 1, { follows: parseJobId('old') })).toEqual([]);
+    s.create('other', { ...inLine, tenant: 'zeta' });
+    expect(listJobs(s.do({ kind: 'startedLoaded' }))).toEqual(['other']);
+    expect(s.plans.flatMap(({ loads }) => loads)).toEqual([]);
+    expect(s.do({ kind: 'allLoaded' }).loads).toEqual(['new']);
+  });
+
   it('pass a job that waits for a retry', () => {
     const s = startLeader();
     s.create('first', inLine);

@@ -57,7 +57,7 @@ export class QuotaTable {
   readonly #closed = new RankedQueue<TrackedQuota>();
   readonly #open = new Set<TrackedQuota>();
   readonly #waits = new Map<JobId, { readonly quota: TrackedQuota; readonly turn: string }>();
-  /** A new leader knows the running items only when it has loaded all jobs. */
+  /** A new leader knows the running items only when it has loaded all jobs that have started. */
   #knowsAll = false;
 
   get nextOpeningAt(): number {
@@ -85,7 +85,7 @@ export class QuotaTable {
     for (const quota of quotas) if ((quota.jobs -= 1) === 0) this.#all.delete(quota.name);
   }
 
-  setAllLoaded(): void {
+  setStartedLoaded(): void {
     if (this.#knowsAll) return;
     this.#knowsAll = true;
     for (const quota of this.#all.values()) this.review(quota);

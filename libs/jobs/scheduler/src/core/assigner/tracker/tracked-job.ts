@@ -72,6 +72,8 @@ export class JobTable extends Table<JobId, TrackedJob> {
   readonly active = new Map<JobId, TrackedJob>();
   /** All unfinished jobs are loaded. */
   allLoaded = false;
+  /** The jobs that were left out before that, because an earlier job of their line was unknown. */
+  readonly postponed = new Set<JobId>();
   #added = 0;
 
   constructor(private readonly quotas: QuotaTable) {
@@ -84,6 +86,7 @@ export class JobTable extends Table<JobId, TrackedJob> {
     const before = this.get(id);
     job.order = before?.order ?? this.#added++;
     job.quotas = before?.quotas ?? this.quotas.join(job.record);
+    this.postponed.delete(id);
     this.rows.set(id, job);
     this.active.set(id, job);
     if (options.origin?.parent !== undefined) this.nested.set(id, job);
