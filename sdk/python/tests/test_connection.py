@@ -45,6 +45,7 @@ def resolve(openapi, schema):
 def check_model(openapi, model, schema):
     schema = resolve(openapi, schema)
     types = {str: 'string', int: 'integer', bool: 'boolean', list[str]: 'array', dict[str, int]: 'object'}
+    types[dict[str, typing.Any]] = 'object'
     assert model.__required_keys__ <= set(schema['required'])
     for name, kind in typing.get_type_hints(model).items():
         field = resolve(openapi, schema['properties'][name])

@@ -36,7 +36,8 @@ describe('the worker key', () => {
     const names = [...Object.keys(storedOptionsSchema.shape), 'aFutureOption'];
     expect(listShared(names, (name) => changeOptions({ [name]: 'changed' }))).toEqual(
       toWords(`name origin batchSize keep sample reuse resume context metadata objects buckets retries retryDelayMs tolerate halt timeoutMs
-        deadlineMs placement hosts priority concurrency rate speculativeAttempts itemsPerPart callerContext`),
+        deadlineMs placement hosts priority concurrency rate speculativeAttempts itemsPerPart callerContext
+        quotas tenant perTenant delayMs startAt`),
     );
   });
 
