@@ -69,6 +69,18 @@ it('names the quota for which a job waits, and lists the jobs of a tenant', asyn
   await rest.call(api.cancelJob, { job: id });
 });
 
+it('keeps the newer values of a quota when an old job is retried, unless the retry names others', async () => {
+  const rest = running.node(1);
+  const key = createKey();
+  const old = await submit(rest, 1, { quotas: [{ key, rate: '1000/s' }] });
+  await readRuns(rest, [old]);
+  const waiting = await submit(rest, 1, { quotas: [{ key, rate: '1/h' }] });
+  const retry = (changes: object) => rest.call(api.retryJob, { job: old.id }, { upload: { items: 'all', ...changes } });
+  const inherited = await retry({});
+  await until('the retry waits', async () => (await readWaiting(rest, inherited.id))?.text.endsWith('permits 1/h.'));
+  expect(await readRuns(rest, [await retry({ quotas: [{ key, rate: '9/s' }] }), waiting, inherited])).toHaveLength(3);
+});
+
 describe('a delayed job', () => {
   it('does not start early, and its deadline counts from its start', async () => {
     const job = await submit(running.node(1), 1, { delayMs: 1_500, deadlineMs: 600_000 });

@@ -7,6 +7,7 @@ import {
   cancelJob,
   changeJob,
   changeableFields,
+  checkStart,
   deleteJob,
   getOption,
   getOwner,
@@ -30,7 +31,6 @@ import { type JobEndSignal, JobSignalsService } from './job-signals.service.js';
 import { itemsMax, listRunningItems } from './running-items.js';
 import { toJobView } from './view.js';
 import { WaitingReasonsService } from './waiting-reasons.service.js';
-import { checkStart } from '../shared/check-schedule.js';
 import type { Caller } from '../shared/caller.js';
 
 const createFault = (field: string, reason: string, hint?: string): Fault => createFieldFault(field, reason, { hint });

@@ -10,6 +10,7 @@ import {
   isOutdated,
   hasTrait,
   createFieldFault,
+  listQuotas,
 } from '@das/contracts';
 import type { JobWithCounts } from '@das/store-client';
 
@@ -40,6 +41,7 @@ export function mergeChanges(old: Submission, changes: Changes, hasArchive: bool
     params: merge(old.params, changes.params),
     env: merge(old.env, changes.env),
     limits: merge(old.limits, changes.limits),
+    perTenant: merge(old.perTenant, changes.perTenant),
     ...code,
   };
 }
@@ -128,7 +130,12 @@ export function toResubmission(
       annotations: [{ code: 'restHint' }],
     });
   const kept = items === 'failed' ? (counts?.committed ?? 0) : 0;
-  const origin = { of: old.job, items, ...((old.functions.split || old.retry?.isSplit) && { isSplit: true }) };
+  const origin = {
+    of: old.job,
+    items,
+    ...((old.functions.split || old.retry?.isSplit) && { isSplit: true }),
+    ...(!isDeepStrictEqual(listQuotas(old.options), listQuotas(spec.options)) && { setsQuotas: true }),
+  };
   if (kept === 0) return origin;
   checkKeptResults(old, spec);
   const causes = (['code', 'parameters', 'variables'] as const).filter((name) =>

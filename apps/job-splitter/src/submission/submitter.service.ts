@@ -1,9 +1,16 @@
 import { Inject, Injectable, Optional } from '@nestjs/common';
-import { type JobRecord, type JobSpec, isTraceparent, jobIdSchema, toExtensionAudit } from '@das/contracts';
+import {
+  type JobRecord,
+  type JobSpec,
+  checkStart,
+  checkTenant,
+  isTraceparent,
+  jobIdSchema,
+  toExtensionAudit,
+} from '@das/contracts';
 import type { Clock, JobId, NodeId } from '@das/kernel';
 import { CLOCK, NEW_ID, NODE_ID, beginJobTrace, withSpan } from '@das/platform';
 import type { Caller } from '../shared/caller.js';
-import { checkStart, checkTenant } from '../shared/check-schedule.js';
 import { MetricsService } from '../shared/metrics.service.js';
 import { OwnersService } from '../shared/owners.service.js';
 import { Admission } from './admission.js';

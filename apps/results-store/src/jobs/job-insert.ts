@@ -1,4 +1,14 @@
-import { type JobSpec, type RequestOf, type createJob, findLine, getOwner, limits, listQuotas } from '@das/contracts';
+import {
+  type JobSpec,
+  type RequestOf,
+  type createJob,
+  findLine,
+  getOwner,
+  inheritedAt,
+  inheritsQuotas,
+  limits,
+  listQuotas,
+} from '@das/contracts';
 import { type JobId, parseTime } from '@das/kernel';
 import { findOnlyPart, type getFirstState, getGapMs, getOpenFacts } from '@das/store-core';
 import { encodePartKind } from '../database/codes.js';
@@ -132,6 +142,7 @@ function toGivenJson({ request, first, block }: NewJob, offset: number) {
 function toSchedulingJson(spec: JobSpec) {
   const { tenant, delayMs, startAt } = spec.options;
   const quotas = listQuotas(spec.options);
+  const inherited = inheritsQuotas(spec) && { set_at: inheritedAt };
   return {
     tenant,
     line: findLine(spec),
@@ -139,7 +150,7 @@ function toSchedulingJson(spec: JobSpec) {
     asked_start: startAt === undefined ? undefined : parseTime(startAt),
     ...(quotas.length > 0 && {
       quota_keys: quotas.map(({ key }) => key),
-      named: quotas.map((quota) => ({ ...quota, gap_ms: getGapMs(quota) })),
+      named: quotas.map((quota) => ({ ...quota, gap_ms: getGapMs(quota), ...inherited })),
     }),
   };
 }

@@ -43,11 +43,11 @@ export const toLeaderFields = ({ quotas, follows }: QuotasRow, now: number): Pic
  * changes of the rate gain no further start.
  */
 export const upsertQuotas = sql`insert into quotas (owner, key, rate, concurrency, gap_ms, set_at)
-  select owner, key, n.rate, n.concurrency, n.gap_ms, created_at from (
-    select distinct on (owner, x.key) owner, x.*, created_at
-    from job, json_to_recordset(named) as x(key text, rate text, concurrency int, gap_ms double precision)
+  select owner, key, n.rate, n.concurrency, n.gap_ms, n.set_at from (
+    select distinct on (owner, x.key) owner, x.key, rate, concurrency, gap_ms, coalesce(set_at, created_at) as set_at
+    from job, json_to_recordset(named) as x(key text, rate text, concurrency int, gap_ms double precision, set_at bigint)
     order by owner, x.key, no desc) n left join quotas q using (owner, key)
-  where (n.rate, n.concurrency) is distinct from (q.rate, q.concurrency) or q.set_at < created_at - ${inline(quotaRenewalMs)}
+  where (n.rate, n.concurrency) is distinct from (q.rate, q.concurrency) or q.set_at < n.set_at - ${inline(quotaRenewalMs)}
   order by owner, key
   on conflict (owner, key) do update set rate = excluded.rate, concurrency = excluded.concurrency, gap_ms = excluded.gap_ms,
     set_at = excluded.set_at, next_start_at = quotas.next_start_at - quotas.gap_ms + excluded.gap_ms

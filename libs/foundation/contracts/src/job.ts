@@ -153,6 +153,7 @@ export const resubmissionSchema = z.object({
   of: jobIdSchema.describe('the ended job'),
   items: z.enum(['failed', 'all']).describe('failed: items that failed or never ran; all: every item'),
   mixed: mixedResultsSchema.optional(),
+  setsQuotas: z.boolean().optional().describe('the user has given other quotas than those of the ended job'),
   isSplit: z.boolean().optional().describe('the items come from the `split` of an earlier job'),
 });
 

@@ -15,12 +15,13 @@ import { Button } from '../../ui/panel.js';
 import ui from '../../ui/ui.module.css';
 import styles from './controls.module.css';
 
-const labels: Readonly<Record<Exclude<keyof JobChanges, 'isOrphaned'>, string>> = {
+const labels: Readonly<Record<Exclude<keyof JobChanges, 'isOrphaned' | 'delayMs'>, string>> = {
   priority: 'Priority',
   concurrency: 'Concurrency',
   rate: 'Rate',
   tolerate: 'Tolerate',
   deadlineMs: 'Deadline',
+  startAt: 'Start',
 };
 
 interface Props {
@@ -38,9 +39,10 @@ export function OptionsDialog({ job, error, isSaving, onSave, onClose }: Props) 
   const fields = Object.entries(labels).flatMap(([key, label]) =>
     all
       .filter(({ path, needs }) => path === key && (job.functions.map || !needs))
+      .filter(({ path }) => path !== 'startAt' || job.waiting?.code === 'delay')
       .map((field) => ({ ...field, label })),
   );
-  const texts = { ...formatOptions(fields, job.options ?? {}), ...edited };
+  const texts = { ...formatOptions(fields, { ...job.options, startAt: job.startAt }), ...edited };
   const changes = fields.flatMap((field) => {
     const text = edited[field.path]?.trim();
     return text === undefined ? [] : [[field.path, text === '' ? null : parseOption(field, text)] as const];

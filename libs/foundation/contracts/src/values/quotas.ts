@@ -54,6 +54,15 @@ export const hasLimit = ({ rate, concurrency }: Omit<Quota, 'key'>): boolean => 
 export const hasSharedLimit = ({ perTenant = {}, quotas = [] }: QuotaOptions): boolean =>
   hasLimit(perTenant) || quotas.some(hasLimit);
 
+/** Values that a resubmission has only inherited count as set at this time, so they replace none of a later submission. */
+export const inheritedAt = 1;
+
+export const inheritsQuotas = ({
+  retry,
+}: {
+  readonly retry?: { readonly setsQuotas?: boolean | undefined } | undefined;
+}): boolean => retry !== undefined && retry.setsQuotas !== true;
+
 /** Returns the key of the line in which the job waits for the earlier jobs of its tenant. The calls of an open job have no such order. */
 export function findLine(spec: { readonly options: QuotaOptions; readonly input: object }): string | undefined {
   const isOrdered = spec.options.perTenant?.concurrency === 1 && !('open' in spec.input);

@@ -1,4 +1,13 @@
-import { type JobRecord, findLine, getOwner, hasLimit, isJobEnded, listQuotas } from '@das/contracts';
+import {
+  type JobRecord,
+  findLine,
+  getOwner,
+  hasLimit,
+  inheritedAt,
+  inheritsQuotas,
+  isJobEnded,
+  listQuotas,
+} from '@das/contracts';
 import { type StoredQuota, getGapMs, takeStarts, toQuotaState } from '../../core/quotas.js';
 import { type MemoryContext, type MemoryJob, type MemoryOperation, requireJob, toJobRecord } from './data.js';
 
@@ -10,12 +19,13 @@ export const findQuotas = ({ data }: MemoryContext, job: MemoryJob): StoredQuota
 
 /** Gives the quotas of a new job its values. */
 export function setQuotas({ data }: MemoryContext, job: MemoryJob): void {
+  const setAt = inheritsQuotas(job.spec) ? inheritedAt : job.createdAt;
   for (const quota of listQuotas(job.spec.options)) {
     const stored = data.quotas.get(toName(job, quota.key));
-    if (stored === undefined && !hasLimit(quota)) continue;
+    if (stored === undefined ? !hasLimit(quota) : stored.setAt > setAt) continue;
     const { nextStartAt, pausedUntil } = stored ?? unused;
     const times = { nextStartAt: nextStartAt + getGapMs(quota) - getGapMs(stored ?? quota), pausedUntil };
-    data.quotas.set(toName(job, quota.key), { ...quota, ...times, setAt: job.createdAt });
+    data.quotas.set(toName(job, quota.key), { ...quota, ...times, setAt });
   }
 }
 

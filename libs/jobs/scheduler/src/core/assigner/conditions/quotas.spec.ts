@@ -7,7 +7,7 @@ import { listWaiting } from './waiting.js';
 let created = 0;
 function createJob(id: string, options: JobOptions, items = 1, more: Partial<JobRecord> = {}): JobRecord {
   const { spec, ...record } = createJobRecord(id, items);
-  const all = { ...spec.options, ...options } as typeof spec.options;
+  const all = { ...spec.options, ...options };
   return { ...record, spec: { ...spec, options: all }, createdAt: (created += 1), ...more };
 }
 
@@ -64,6 +64,16 @@ describe('the concurrency of a quota', () => {
     expect([...s.create('a', db(1)), ...s.create('b', db(1))]).toEqual(['a']);
     expect(s.create('c', db(4)).sort()).toEqual(['b', 'c']);
     expect(listJobs(s.load(old))).toEqual(['old']);
+  });
+
+  it('does not return to the values that a resubmission has inherited', () => {
+    const s = startLeader();
+    s.create('a', db(1));
+    const { spec, ...record } = createJob('retry', db(9));
+    const retry = { of: parseJobId('old'), items: 'all' } as const;
+    expect(listJobs(s.load({ ...record, spec: { ...spec, retry } }))).toEqual([]);
+    const changed = { ...spec, job: parseJobId('changed'), retry: { ...retry, setsQuotas: true } };
+    expect(listJobs(s.load({ ...record, spec: changed })).sort()).toEqual(['changed', 'retry']);
   });
 
   it('counts the items that overlap in a worker, and tells the node how many may', () => {

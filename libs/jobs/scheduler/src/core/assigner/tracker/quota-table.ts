@@ -1,4 +1,12 @@
-import { type JobRecord, type QuotaState, calculateStartGapMs, getOwner, listQuotas } from '@das/contracts';
+import {
+  type JobRecord,
+  type QuotaState,
+  calculateStartGapMs,
+  getOwner,
+  inheritedAt,
+  inheritsQuotas,
+  listQuotas,
+} from '@das/contracts';
 import type { JobId } from '@das/kernel';
 import { RankedQueue } from '../queues/ranked-queue.js';
 
@@ -75,7 +83,7 @@ export class QuotaTable {
       const quota = this.#all.get(name) ?? new TrackedQuota(name, given.key);
       this.#all.set(name, quota);
       quota.jobs += 1;
-      quota.setValues(given, createdAt);
+      quota.setValues(given, inheritsQuotas(spec) ? inheritedAt : createdAt);
       return quota;
     });
   }
