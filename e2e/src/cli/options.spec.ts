@@ -146,7 +146,7 @@ function toCase({ flag, path, unit, choices, placeholder, needs }: OptionField):
     steps: mapsOnly,
   };
   const needed =
-    needs === 'storedFiles' ? ['--output-dir', 'out'] : path.startsWith('perTenant') ? ['--tenant', 'a'] : [];
+    needs === 'storedFiles' ? ['--output-dir', 'out'] : path.startsWith('perTenant') ? ['--set', 'tenant=a'] : [];
   return {
     words: [...given, ...needed],
     check: (stored) => expect(getOption(stored, path)).toEqual(value),

@@ -35,8 +35,7 @@ export function parseJobOptions(options: object, fields: readonly Field[] = opti
     if (field.unit === 'variables') return [];
     // Paths depend on the working directory, so `resolveFolders` reads them.
     if (field.unit === 'paths') return [];
-    const given = getFlagValue(options, field.flag) as string | string[] | undefined;
-    const text = Array.isArray(given) ? given.join('\n') : given;
+    const text = getFlagValue(options, field.flag) as string | undefined;
     const value =
       field.unit === 'labels' ? parsePlacement(options) : text === undefined ? undefined : parseOptionText(field, text);
     return value === undefined ? [] : [[field.path, value] as const];

@@ -9,8 +9,8 @@ const readHelp = async (command: string, flag = '--help'): Promise<string> => (a
 const listFlags = (text: string): string[] => text.match(/(?<=^ {2}(?:-\w, )?)--[\w-]+/gm) ?? [];
 
 describe('das run --help', () => {
-  it('has at most 53 flags; a rare option belongs to --set or --limit', async () =>
-    expect(listFlags(await readHelp('run')).length).toBeLessThanOrEqual(53));
+  it('has at most 55 flags; a rare option belongs to --set or --limit', async () =>
+    expect(listFlags(await readHelp('run')).length).toBeLessThanOrEqual(55));
 
   it('begins with the common flags', async () =>
     expect(/^[\w ]+:$/m.exec(await readHelp('run'))?.[0]).toBe('Common options:'));
@@ -22,7 +22,7 @@ describe('das run --help', () => {
   });
 
   it.each([
-    'retries=<n> number of retries of an item after an error, a crash or a timeout, 0 to 100 (default: 2; none for a command outside a sandbox)',
+    'retries=<n> number of retries of an item after an error, a crash or a timeout, 0 to 100 (default: 2; none for batches, and for a command outside a sandbox)',
     'if it has not ended, 1s to 30d (default: none)',
     'Names for --limit: cpu-time=<time> CPU time limit for one item or step, rounded to seconds, 1s to 1d (default: none)',
   ])('states the range and the default: %s', async (text) =>

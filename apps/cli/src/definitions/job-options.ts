@@ -141,7 +141,7 @@ export function addJobOptions(command: Command, flags: readonly Flags[], fields 
 
 function toFlag(field: OptionField): [usage: string, Flag] {
   const { flag, unit, help, range, fallback, choices } = field;
-  const isRepeatable = ['variables', 'labels', 'paths', 'quotas'].includes(unit);
+  const isRepeatable = ['variables', 'labels', 'paths'].includes(unit);
   const text = `${help}${additions[flag] ?? ''}${isRepeatable ? '; can be repeated' : ''}${range === undefined ? '' : `, ${range}`}`;
   const usage = `${flag === '--jobs' ? '-j, ' : ''}${formatOptionUsage(field)}`;
   return [usage, [`${text} (default: ${fallback})`, isRepeatable ? collect : undefined, choices]];

@@ -36,7 +36,7 @@ describe('PATCH /v1/jobs/{id}', () => {
   it('refuses a deadline that has passed', async () => {
     const id = await submit(mapJob);
     Object.assign(api.store.job(id), { createdAt: 0 });
-    expect((await patch(id, { deadlineMs: 60_000 })).body.detail).toContain('counts from the creation');
+    expect((await patch(id, { deadlineMs: 60_000 })).body.detail).toContain('counts from the submission');
   });
 
   it.each([['succeeded', 'JOB_ENDED']] as const)('refuses a job in the state %s', async (state, code) => {

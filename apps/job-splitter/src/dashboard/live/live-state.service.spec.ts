@@ -9,7 +9,7 @@ const createState = (bus: object, monotonic: () => number, events = {}, nodes: o
     { subscribe: async () => undefined, ...bus } as never,
     events as never,
     { readNodes: async () => ({ nodes }) } as never,
-    { find: () => ({}) } as never,
+    { findForRow: () => ({}) } as never,
   );
 
 it('the state of the web page contains a job that has just ended, without reading the ended jobs every second', async () => {

@@ -2,7 +2,7 @@
  * Converts between the value of an option and the text that a person types, on the command line or in the form of the web page. This file
  * contains no schemas, so that the page can import it.
  */
-import { type OptionUnit, optionUnits, parseVariables, splitPaths, splitQuotas } from './option-units.js';
+import { type OptionUnit, optionUnits, parseVariables, splitPaths } from './option-units.js';
 
 /** Groups of options in the order in which they are shown, with their headings. */
 export const optionGroups = {
@@ -109,7 +109,6 @@ export function toOptionArguments(fields: readonly OptionField[], texts: Readonl
     if (text === undefined) return [];
     if (unit === 'variables') return Object.keys(parseVariables(text) ?? {}).flatMap((name) => [flag, name]);
     if (unit === 'switch') return toFlagWords(flag, placeholder?.toUpperCase());
-    if (unit === 'quotas') return splitQuotas(text).flatMap((one) => [flag, one]);
     if (unit === 'paths') return splitPaths(text).flatMap((one) => [flag, one]);
     return unit === 'labels' ? (text.match(/\S+/g) ?? []).flatMap((label) => [flag, label]) : toFlagWords(flag, text);
   });

@@ -59,7 +59,7 @@ export const haltPattern = /^(now|soon)(,fail=([1-9]\d{0,8}|[1-9]\d?%|100%))?$/;
 type QuotaFields = Readonly<Record<string, string | number | undefined>>;
 
 /** Only a space after a limit separates two quotas, because a key can contain spaces. */
-export const splitQuotas = (text: string): string[] =>
+const splitQuotas = (text: string): string[] =>
   text
     .trim()
     .split(/\n|(?<=, ?(?:rate|concurrency)=[\w/]{1,16}) /)

@@ -106,6 +106,8 @@ describe('a new leader', () => {
   it('knows all jobs only after the last page, and reads no listed job again', () => {
     const { scheduler, readPage } = start();
     readPage(['a']);
+    // The only page of urgent jobs.
+    readPage([], true);
     expect(scheduler.assigner.jobs.allLoaded).toBe(false);
     expect(readPage(['b'], true)).toEqual([]);
     expect(scheduler.assigner.jobs.allLoaded).toBe(true);

@@ -156,6 +156,7 @@ export const listJobs: MemoryOperation<'listJobs'> = (context, request) => {
     .filter(({ state }) => request.state === undefined || state === request.state)
     .filter(({ spec }) => request.owner === undefined || request.owner === getOwner(spec))
     .filter(({ spec }) => request.folder === undefined || request.folder === spec.options.origin?.folder)
+    .filter(({ spec }) => request.tenant === undefined || request.tenant === spec.options.tenant)
     .filter(({ spec }) => request.code === undefined || request.code === spec.code)
     .filter(({ spec }) => request.once === undefined || request.once === (spec.command?.once === true))
     .filter(({ spec }) => (spec.options.sample !== undefined) === (request.sample ?? false));

@@ -56,8 +56,8 @@ class Options(TypedDict, total=False):
             `max_workers` times this many calls then run at once (1 to 200; default: 1).
         rate: Maximum rate at which calls start on all machines together, retries included, such as `100/s`, `20/m`
             or `500/h` (default: no limit).
-        quota: Limits that all your jobs with the same key share, like stripe,rate=25/s,concurrency=5; the newest
-            job sets the values (default: none).
+        quotas: Limits that all your jobs with the same key share, like "mail,rate=25/s db,concurrency=5"; the
+            newest job sets the values (default: none).
         tenant: Customer for whom the job runs; all your jobs with the same tenant count as one when jobs share the
             slots (default: none).
         tenant_concurrency: Number of calls of the tenant that run at the same time; with 1, its jobs start in the
@@ -107,7 +107,7 @@ class Options(TypedDict, total=False):
     priority: int | None
     items_per_slot: int | None
     rate: str | None
-    quota: Sequence[Mapping[str, str | int]] | None
+    quotas: Sequence[Mapping[str, str | int]] | None
     tenant: str | None
     tenant_concurrency: int | None
     tenant_rate: str | None
@@ -143,7 +143,7 @@ FIELDS = {
     'max_workers': ('concurrency', 'count'),
     'items_per_slot': ('itemsPerSlot', 'count'),
     'rate': ('rate', 'rate'),
-    'quota': ('quotas', 'quotas'),
+    'quotas': ('quotas', 'quotas'),
     'tenant': ('tenant', 'text'),
     'tenant_concurrency': ('perTenant.concurrency', 'count'),
     'tenant_rate': ('perTenant.rate', 'rate'),
