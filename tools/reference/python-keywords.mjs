@@ -6,17 +6,16 @@ const needsOfOthers = new Set(['command', 'lines', 'reduce', 'steps']);
 /** Only `Cluster.map` has batches, so it declares their keyword itself. */
 const ofMap = 'batchSize';
 /** The client decides these options itself, because they concern the job as a whole, or its results as JSON. */
-const withoutKeyword = new Set(
-  'python outputFiles shareWorkers strictJson resume tolerate halt deadlineMs delayMs startAt'.split(' '),
-);
+const withoutKeyword = new Set('python outputFiles shareWorkers strictJson resume tolerate halt deadlineMs'.split(' '));
 /** These keywords are parameters of their own, because their position or meaning differs among the classes. */
-const parameters = new Set(['name', 'max_workers']);
+const parameters = new Set(['name', 'max_workers', 'delay', 'start_at']);
 
 /** The names that differ from the flags. In Python, `timeout` is the time for which the caller waits. */
 const names = {
   placement: 'labels',
   concurrency: 'max_workers',
   timeoutMs: 'call_timeout',
+  delayMs: 'delay',
   'limits.wallMs': 'max_time',
 };
 /** The defaults that differ from the defaults of a job. */
@@ -39,7 +38,12 @@ const descriptions = {
   priority: 'weight of the job when several jobs compete for the cores',
   itemsPerSlot:
     'number of calls that each worker runs at the same time, for calls that mostly wait. Up to `max_workers` times this many calls then run at once',
-  rate: 'maximum rate at which calls start on all machines together, retries included, such as `100/s`, `20/m` or `500/h`',
+  rate: 'maximum rate at which calls start on all machines together, retries included, such as `100/s`, `20/m` or `500/h`. The rate of a `Cluster` holds for all its calls and jobs, and for all processes whose cluster has the same `name`. Any other rate limits its job further',
+  quotas:
+    "limits that all your calls and jobs with the same key share, such as `[{'key': 'stripe', 'rate': '25/s', 'concurrency': 5}]`. The newest job sets the values. Up to seven apply, including those of the `Cluster`",
+  'perTenant.concurrency':
+    'number of calls of each tenant that run at the same time. With 1, the jobs of `run` and `enqueue` start in the order of their submission. The value of a `Cluster` applies only to work with a `tenant`',
+  'perTenant.rate': 'like `tenant_concurrency`, for the rate at which the calls of each tenant start, such as `5/s`',
   speculativeAttempts: 'start an unusually slow call a second time if a core is free; the first result counts',
   itemsPerPart: 'number of calls that the cluster gives to a worker as one batch',
   'limits.memoryBytes':
@@ -63,7 +67,8 @@ const units = {
   duration: ['float', 'a number of seconds'],
   size: ['int | str', "bytes, or a size such as '4G'"],
   path: ['str | Path'],
-  quotas: ['Sequence[Mapping[str, str | int]]'],
+  time: ['datetime'],
+  quotas: ['Sequence[Mapping[str, str | int | None]]'],
   paths: ['Sequence[str | Path]'],
   labels: ['Mapping[str, str | Sequence[str]]'],
   variables: ['Mapping[str, str] | Sequence[str]', 'names with values, or names of variables of this process'],
@@ -149,7 +154,7 @@ from das_node.errors import publish
 class Options(TypedDict, total=False):
     """The keywords that \`Cluster\`, \`Cluster.map\` and \`Executor\` share. None is the same as an omitted keyword.
 
-    The limits \`rate\` and \`max_workers\` apply separately to each running \`map\` of a \`Cluster\`, and to its calls of
+    The limit \`max_workers\` applies separately to each running \`map\` of a \`Cluster\`, and to its calls of
     \`submit\` as a whole. In an \`Executor\`, all calls share one limit.
 
     Attributes:

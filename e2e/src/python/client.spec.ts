@@ -13,6 +13,8 @@ describe('das_node on the debian Python', () => {
 
   it('submits the jobs of a web service', () => runPytest(listTests('services')));
 
+  it('shares limits and pauses among jobs', () => runPytest(listTests('quotas')));
+
   it('passes batches to a function', () => runPytest(listTests('batches')));
 
   it('gives each call its own random numbers', () => runPytest(listTests('random')));

@@ -17,7 +17,7 @@ from das_node._transfer.handles import describe_key
 
 WORKER = """
 import json, os, sys, types
-errors = {name: type(name, (Exception,), {}) for name in ('LockError', 'LockTimeout', 'LockLost')}
+errors = {name: type(name, (Exception,), {}) for name in ('LockError', 'LockTimeout', 'LockLost', 'Fail', 'Retry')}
 sys.modules['das'] = types.SimpleNamespace(params=json.loads(input()), node='here', object=str, output_dir=None, **errors)
 outcomes = os.fdopen(os.dup(1), 'w')
 os.dup2(2, 1)

@@ -16,6 +16,7 @@ __all__ = [
     'DasError',
     'DasWarning',
     'Executor',
+    'Fail',
     'Job',
     'NoPython',
     'NotReachable',
@@ -24,6 +25,7 @@ __all__ = [
     'Refused',
     'RemoteError',
     'Results',
+    'Retry',
     'SessionLost',
     'VersionMismatch',
     'WorkerCrashed',
@@ -48,6 +50,7 @@ if TYPE_CHECKING:
         WorkerCrashed,
         WorkspaceUnavailable,
     )
+    from .retrying import Fail, Retry
     from .executor import Executor
     from ._client.jobs.keywords import Options
     from ._transfer.picklers import Ref
@@ -58,10 +61,12 @@ else:
     _MODULES = {
         'Cluster': 'cluster',
         'Executor': 'executor',
+        'Fail': 'retrying',
         'Job': '_client.jobs.scripts',
         'Options': '_client.jobs.keywords',
         'Ref': '_transfer.picklers',
         'Results': '_client.pools.results',
+        'Retry': 'retrying',
     }
 
     def __getattr__(name: str) -> object:

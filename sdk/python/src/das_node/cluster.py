@@ -8,6 +8,7 @@ import time
 import weakref
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from concurrent.futures import Future
+from datetime import datetime, timedelta
 from pathlib import Path
 from types import TracebackType
 from typing import TYPE_CHECKING, Any, Literal, TypeVar, overload
@@ -19,6 +20,7 @@ from ._client.jobs.keywords import Options
 from ._client.jobs.modes import Mode, select_mode
 from ._client.jobs.options import check_batch_size, check_keywords, count_slots
 from ._client.jobs.parent import refuse_during_import
+from ._client.jobs.quotas import combine_keywords, describe_cluster_quota
 from ._client.jobs.scripts import Job, describe_durable_job, run_script
 from ._client.jobs.submission import find_job, is_archive
 from ._client.jobs.workspace import WorkspaceMode
@@ -54,6 +56,8 @@ class Cluster:
         max_workers: The maximum number of worker processes, on all machines together. The limit applies separately
             to each running `map`, and to all calls of `submit` together.
         name: The name under which `das jobs` and the dashboard show the calls. By default, the name of your script.
+            All processes whose cluster has the same `name` share its `rate`, its pauses and its limits for tenants.
+            Without `name`, they need the same script, folder and `rate`; folders with a digit in their name count as equal.
         options: The keywords of `Options`, such as `sandbox`, `memory` or `rate`. They apply to all calls.
     """
 
@@ -68,9 +72,10 @@ class Cluster:
     ) -> None:
         refuse_during_import()
         self._given = check_keywords({**options, 'max_workers': max_workers, 'name': name})
+        self._quota = describe_cluster_quota(self._given)
         self._connection = Connection(find_cluster(url, token))
         self._connection.list_nodes()
-        self._mode = select_mode(self._connection, self._given)
+        self._mode = select_mode(self._connection, self._combine({}))
         self._objects = {
             is_workspace_job: Objects(self._connection, is_workspace_job) for is_workspace_job in (False, True)
         }
@@ -187,7 +192,8 @@ class Cluster:
             progress: Whether to show a bar. By default, it appears in terminals and notebooks if tqdm is installed.
             batch_size: `fn` gets a list of up to this many inputs for each iterable, and returns a list of the same
                 length, or None. An element that is an exception fails its input. With `retries`, failed inputs run alone.
-            max_workers, name, options: Replace the keywords of the cluster for this map. See `Options`.
+            max_workers, name, options: Replace the keywords of the cluster for this map, but `rate` and `quotas` add
+                limits. See `Options`.
         """
         if not iterables:
             raise TypeError('map needs at least one iterable')
@@ -231,15 +237,22 @@ class Cluster:
         *,
         items: Iterable[Any] | None = None,
         params: Mapping[str, Any] | None = None,
+        delay: float | timedelta | None = None,
+        start_at: datetime | None = None,
         **options: Any,
     ) -> Job:
         """Submits a script or a folder, as `das run` does. Items and parameters must be JSON.
 
         `options` are the keywords of `Cluster`, and the job options of the REST API in snake case, such as `deadline_ms`.
         Archives always run in a sandbox.
+
+        Args:
+            delay: Seconds until the job starts. Without a sandbox, this program must still run at that time.
+            start_at: Instead of `delay`, the time at which the job starts. It needs a time zone.
         """
         path, entry = Path(os.path.abspath(script)), options.pop('entry', None)
-        keywords = {**self._given, **options, 'params': dict(params) if params else None}
+        own = {'params': dict(params) if params else None, 'delay': delay, 'start_at': start_at}
+        keywords = self._combine({**options, **own}, has_items=items is not None)
         if 'idempotency_key' in options:
             raise TypeError('run has no idempotency_key; use enqueue')
         if is_archive(path):
@@ -256,6 +269,8 @@ class Cluster:
         params: Mapping[str, Any] | None = None,
         idempotency_key: str | None = None,
         metadata: Mapping[str, Any] | None = None,
+        delay: float | timedelta | None = None,
+        start_at: datetime | None = None,
         **options: Any,
     ) -> Job:
         """Like `run`, but the job runs in a sandbox, and continues without this program. Returns when it is stored.
@@ -266,12 +281,12 @@ class Cluster:
             idempotency_key: A repeated call with this key returns the same job, even if the code has changed. It raises
                 `Refused` if the path of the script, the items, `params` or `context` differ.
             metadata: A small JSON object, which `Job.metadata` returns.
+            delay, start_at: As for `run`. A repeated `idempotency_key` keeps the time of the first call.
         """
         path, entry = Path(os.path.abspath(script)), options.pop('entry', None)
         own = {'params': params and dict(params), 'metadata': metadata and dict(metadata)}
-        keywords = describe_durable_job(
-            path, entry, {**self._given, **options, **own, 'idempotency_key': idempotency_key}
-        )
+        given = {**options, **own, 'idempotency_key': idempotency_key, 'delay': delay, 'start_at': start_at}
+        keywords = describe_durable_job(path, entry, self._combine(given, has_items=items is not None))
         return run_script(self._connection, select_mode(self._connection, keywords), path, entry, items, is_own=False)
 
     def job(self, id: str) -> Job:
@@ -325,6 +340,9 @@ class Cluster:
                     return pool
         return None
 
+    def _combine(self, keywords: Mapping[str, Any], *, has_items: bool = True) -> dict[str, Any]:
+        return combine_keywords(self._given, self._quota, keywords, has_items)
+
     def _get_objects(self, mode: Mode) -> Objects:
         return self._objects[isinstance(mode, WorkspaceMode)]
 
@@ -334,7 +352,7 @@ class Cluster:
         `initializer` is a function and its arguments. `keywords` replace those of the cluster.
         """
         whole = {**self._given, **keywords}
-        mode = select_mode(self._connection, whole) if keywords else self._mode
+        mode = select_mode(self._connection, self._combine(keywords)) if keywords else self._mode
         pool = Pool(Launcher(self._connection, self._get_objects(mode), mode, whole, initializer, self._shares))
         with self._lock:
             if self._is_closed:

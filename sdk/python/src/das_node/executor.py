@@ -31,7 +31,7 @@ class Executor(futures.Executor):
 
     It has at most `max_workers` worker processes. Each of them first calls `initializer(*initargs)`.
     `das jobs` and the dashboard show its calls under `name`.
-    `options` replace the keywords of the cluster; see `Options`.
+    `options` replace the keywords of the cluster, but `rate` and `quotas` add limits; see `Options`.
     """
 
     def __init__(

@@ -18,11 +18,11 @@ from .job import (
     describe,
     encode_masked,
     encode_returned,
-    has_retry,
     load_arguments,
     load_function,
     run_item,
 )
+from .retries import has_retry
 
 
 def run_input(given: str | list[str], guard: AbstractContextManager[None] = NO_GUARD) -> object:

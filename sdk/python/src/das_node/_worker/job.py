@@ -30,8 +30,10 @@ from das_node._transfer.shared_arrays import NotShared, load_shared
 from das_node._transfer.shared_memory import open_file
 from das_node._transfer.streams import find_streams, parse_stream
 from das_node.errors import DasError, WorkerCrashed
+from das_node.retrying import Retry
 
 from .hints import add_name_hint, explain
+from .retries import count_pauses, has_retry
 from .work_folder import enter_read_only_folder
 
 RESULT_INLINE_MAX = 1024 * 1024
@@ -71,7 +73,10 @@ def run_call(item: str, guard: AbstractContextManager[None] = NO_GUARD) -> str:
     function_text, arguments, name, index = item.split(' ')
     stream = parse_stream(name)
     if arguments[0] == wire.CHUNK_MARK:
-        return _run_chunk(function_text, wire.decode(arguments[1:], map_object), guard, stream, int(index))
+        rows, pause = wire.decode(arguments[1:], map_object)
+        if pause and count_pauses() == 0:
+            raise Retry(pause[0], after=pause[1], pause=True)
+        return _run_chunk(function_text, rows, guard, stream, int(index))
     outcome = _run(function_text, arguments, guard, stream, int(index))
     return outcome if isinstance(outcome, str) else wire.encode_inline(pickle.dumps(outcome, wire.PROTOCOL))
 
@@ -82,13 +87,21 @@ def _run_chunk(
     """Runs at least one call. The client sends the rest again.
 
     Each outcome is recorded before the next call starts. So after a crash, the client knows which calls have run.
+    A pause repeats the whole item, so only the first call may raise it. The client sends a later call again together
+    with its pause, which the new item raises first.
     """
     record = getattr(sys.modules.get('das'), '_record_piece', None) or (lambda _: True)
     is_recorded = record(b'')
     outcomes: list[object] = []
-    began, chars, must_end = monotonic(), 0, False
+    began, chars, must_end, pause = monotonic(), 0, False, None
     for index, args in enumerate(rows, first):
-        outcomes.append(outcome := _run(function_text, args, guard, stream, index))
+        try:
+            outcomes.append(outcome := _run(function_text, args, guard, stream, index))
+        except Retry as error:
+            if not outcomes:
+                raise
+            pause = (str(error), error.after and float(error.after))
+            break
         if type(outcome) is str:
             chars += len(outcome)
             # The caller must see the output of a call soon, and only once if a later call ends the process.
@@ -100,7 +113,7 @@ def _run_chunk(
         if not (is_recorded and record(pickle.dumps(outcome, wire.PROTOCOL))):
             break
     size = len(outcomes) if must_end else int(len(outcomes) * CHUNK_TIME / (monotonic() - began + 1e-9))
-    return wire.CHUNK_MARK + wire.encode_inline(pickle.dumps((max(size, 1), outcomes), wire.PROTOCOL))
+    return wire.CHUNK_MARK + wire.encode_inline(pickle.dumps((max(size, 1), outcomes, pause), wire.PROTOCOL))
 
 
 def _run(
@@ -178,12 +191,6 @@ def _unwrap(function: object) -> object:
 
 def _map_argument(name: str) -> object:
     return load_shared(name) if name[0] == wire.SHARED_MARK else map_object(name)
-
-
-def has_retry(error: BaseException) -> bool:
-    """Returns whether the cluster shall run a call again. It then applies the pause and the rate of the job."""
-    retries = worker.params.get('retries', 0)
-    return retries > 0 and worker.attempt <= retries and not isinstance(error, worker.Fail)
 
 
 def load_function(text: str) -> Any:

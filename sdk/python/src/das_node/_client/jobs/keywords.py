@@ -14,7 +14,7 @@ from das_node.errors import publish
 class Options(TypedDict, total=False):
     """The keywords that `Cluster`, `Cluster.map` and `Executor` share. None is the same as an omitted keyword.
 
-    The limits `rate` and `max_workers` apply separately to each running `map` of a `Cluster`, and to its calls of
+    The limit `max_workers` applies separately to each running `map` of a `Cluster`, and to its calls of
     `submit` as a whole. In an `Executor`, all calls share one limit.
 
     Attributes:
@@ -55,14 +55,18 @@ class Options(TypedDict, total=False):
         items_per_slot: Number of calls that each worker runs at the same time, for calls that mostly wait. Up to
             `max_workers` times this many calls then run at once (1 to 200; default: 1).
         rate: Maximum rate at which calls start on all machines together, retries included, such as `100/s`, `20/m`
-            or `500/h` (default: no limit).
-        quotas: Limits that all your jobs with the same key share, like "mail,rate=25/s db,concurrency=5"; the
-            newest job sets the values (default: none).
+            or `500/h`. The rate of a `Cluster` holds for all its calls and jobs, and for all processes whose cluster
+            has the same `name`. Any other rate limits its job further (default: no limit).
+        quotas: Limits that all your calls and jobs with the same key share, such as `[{'key': 'stripe', 'rate':
+            '25/s', 'concurrency': 5}]`. The newest job sets the values. Up to seven apply, including those of the
+            `Cluster` (default: none).
         tenant: Customer for whom the job runs; all your jobs with the same tenant count as one when jobs share the
             slots (default: none).
-        tenant_concurrency: Number of calls of the tenant that run at the same time; with 1, its jobs start in the
-            order of their submission (1 to 100000; default: no limit).
-        tenant_rate: Maximum number of calls of the tenant that start (default: no limit).
+        tenant_concurrency: Number of calls of each tenant that run at the same time. With 1, the jobs of `run` and
+            `enqueue` start in the order of their submission. The value of a `Cluster` applies only to work with a
+            `tenant` (1 to 100000; default: no limit).
+        tenant_rate: Like `tenant_concurrency`, for the rate at which the calls of each tenant start, such as `5/s`
+            (default: no limit).
         speculative_attempts: Start an unusually slow call a second time if a core is free; the first result counts
             (default: on for a sandbox job without `network`, writable folders, `gpus` and `rate`; otherwise off).
         items_per_part: Number of calls that the cluster gives to a worker as one batch (1 to 1000000; default:
@@ -107,7 +111,7 @@ class Options(TypedDict, total=False):
     priority: int | None
     items_per_slot: int | None
     rate: str | None
-    quotas: Sequence[Mapping[str, str | int]] | None
+    quotas: Sequence[Mapping[str, str | int | None]] | None
     tenant: str | None
     tenant_concurrency: int | None
     tenant_rate: str | None
@@ -147,6 +151,8 @@ FIELDS = {
     'tenant': ('tenant', 'text'),
     'tenant_concurrency': ('perTenant.concurrency', 'count'),
     'tenant_rate': ('perTenant.rate', 'rate'),
+    'delay': ('delayMs', 'duration'),
+    'start_at': ('startAt', 'time'),
     'speculative_attempts': ('speculativeAttempts', 'toggle'),
     'items_per_part': ('itemsPerPart', 'count'),
     'memory': ('limits.memoryBytes', 'size'),

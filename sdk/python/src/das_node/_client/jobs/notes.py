@@ -21,7 +21,7 @@ NOTES_PAUSE = 2.0
 # Time for which a job may wait without a warning (s).
 WAIT_SILENT_MAX = 3.0
 # The reasons to wait that follow from the job itself.
-OWN_WAITS = ('concurrency', 'rate', 'retry', 'input', 'steps')
+OWN_WAITS = ('concurrency', 'rate', 'quota', 'delay', 'retry', 'input', 'steps')
 # The keyword for each option of a submission.
 KEYWORDS = {'include': 'include', **{path: keyword for keyword, (path, _) in FIELDS.items()}}
 

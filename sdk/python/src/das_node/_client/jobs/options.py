@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Container, Mapping, Sequence
+from datetime import datetime, timedelta, timezone
 from difflib import get_close_matches
 from typing import Any
 
@@ -22,6 +23,8 @@ def check_keywords(keywords: Mapping[str, Any]) -> dict[str, Any]:
             raise TypeError(
                 'batch_size changes the arguments of one function, so pass it to Cluster.map or Cluster.run'
             )
+        if name in ('delay', 'start_at'):
+            raise TypeError(f'{name} applies to a whole job, so pass it to Cluster.run or Cluster.enqueue')
         if name not in known:
             advice = ''.join(f'did you mean {similar!r}? ' for similar in get_close_matches(name, known, 1))
             raise TypeError(f'unexpected keyword argument {name!r}; {advice}help(das_node.Options) lists all')
@@ -60,9 +63,13 @@ def merge_options(defaults: Mapping[str, Any], given: Mapping[str, Any]) -> dict
 
 def _convert(name: str, unit: str, value: Any) -> Any:
     if unit == 'duration':
-        if not isinstance(value, (int, float)):
+        seconds = value.total_seconds() if isinstance(value, timedelta) else value
+        if not isinstance(seconds, (int, float)):
             raise TypeError(f'{name} must be a number of seconds, not {value!r}')
-        return round(value * 1000)
+        # A delay is often the distance to a time, which can have passed.
+        return round((max(seconds, 0) if name == 'delay' else seconds) * 1000)
+    if unit == 'time':
+        return _format_time(name, value)
     if unit == 'size':
         return parse_size(value, name)
     if unit == 'path':
@@ -74,6 +81,14 @@ def _convert(name: str, unit: str, value: Any) -> Any:
     if unit == 'variables' and not isinstance(value, Mapping):
         return _read_variables(_to_list(value))
     return value
+
+
+def _format_time(name: str, value: object) -> str:
+    if not isinstance(value, datetime):
+        raise TypeError(f'{name} must be a datetime, not {value!r}')
+    if value.utcoffset() is None:
+        raise ValueError(f'{name} needs a time zone; give the datetime a tzinfo, or call .astimezone() for local time')
+    return value.astimezone(timezone.utc).isoformat()
 
 
 def _read_variables(names: Sequence[str]) -> dict[str, str]:

@@ -39,7 +39,8 @@ PROBES_MIN = 256
 PROBE_PATIENCE = 2.0
 # The cluster applies these keywords to an item, but the caller means a call.
 PER_CALL_KEYWORDS = frozenset(
-    {'call_timeout', 'cpu_time', 'item_output', 'items_per_part', 'items_per_slot', 'max_time', 'rate', 'retries'}
+    {'call_timeout', 'cpu_time', 'item_output', 'items_per_part', 'items_per_slot', 'max_time', 'retries'}
+    | {'quotas', 'rate', 'tenant_concurrency', 'tenant_rate'}
 )
 
 
@@ -117,17 +118,17 @@ class Chunker:
             return chunks + self._cut(block, probes, median_low(sizes or [1]))
         return [*chunks, Chunk(self, block.moment, None, block.index + probes, rest)]
 
-    def _cut(self, block: Chunk, start: int, size: int, end: int = BLOCK_CALLS) -> list[Call]:
+    def _cut(self, block: Chunk, start: int, size: int, end: int = BLOCK_CALLS, pause: object = None) -> list[Call]:
         chunks: list[Call] = []
         _, objects, code, *_ = self._function
         for at in range(start, min(end, len(block.rows)), size):
             rows = block.rows[at : at + size]
-            text = wire.CHUNK_MARK + wire.encode_inline(pickle.dumps(rows, wire.PROTOCOL))
+            text = wire.CHUNK_MARK + wire.encode_inline(pickle.dumps((rows, pause), wire.PROTOCOL))
             encoded = Encoded(
                 format_item(self._function, text, block.index + at), objects, code, texts=list_row_texts(rows)
             )
             chunks.append(Chunk(self, block.moment, encoded, block.index + at, rows))
-            chunks[-1].is_repeat = block.is_repeat
+            chunks[-1].is_repeat = block.is_repeat or pause is not None
         return chunks
 
     def start(self) -> None:
@@ -136,7 +137,9 @@ class Chunker:
     def finish(self, call: Any, value: ChunkOutcome | None, error: BaseException | None) -> None:
         if value is not None:
             self._sizes.append(value.size)
-            self._put_back(self._cut(call, len(value.values), min(value.size, len(value.values))))
+            done = len(value.values)
+            paused = self._cut(call, done, 1, done + 1, value.pause) if value.pause else []
+            self._put_back(paused + self._cut(call, done + len(paused), min(value.size, done)))
             self._tally.finish_many(call.index, value.values, value.errors)
         elif error is not None:
             self._tally.finish_many(call.index, [None] * len(call.rows), dict.fromkeys(range(len(call.rows)), error))

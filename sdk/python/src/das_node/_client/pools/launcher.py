@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import sys
 import time
 from collections.abc import Mapping
 from typing import Any
@@ -12,6 +11,7 @@ from das_node._client.api.connection import Connection
 from das_node._client.api.objects import Objects
 from das_node._client.jobs.modes import Mode
 from das_node._client.jobs.options import count_slots
+from das_node._client.jobs.quotas import get_program_name
 from das_node._client.jobs.submission import Accepted, get_trace_headers
 from das_node._transfer.log_files import share_log_files
 from das_node._transfer.picklers import ARGUMENTS_INLINE_MAX
@@ -96,7 +96,7 @@ class Launcher:
         log_files = share_log_files() if self.objects.is_workspace_job else []
         prepared = encode((preparation, log_files), self.objects, time.monotonic(), PREPARATION_INLINE_MAX)
         spec: dict[str, Any] = {
-            'name': _get_program_name(),
+            'name': get_program_name(),
             # Without `itemsPerSlot`, a limit above the number of slots causes a note with advice for `das run`.
             **({'itemsPerSlot': 1} if self.max_workers else {}),
             # Short calls can print all the lines that an attempt may have within one second.
@@ -117,7 +117,3 @@ class Launcher:
         nodes = self.connection.list_nodes()
         self.slots = count_slots(nodes, self.mode.hosts)
         self.mode.check_nodes(nodes)
-
-
-def _get_program_name() -> str:
-    return os.path.basename(getattr(sys.modules.get('__main__'), '__file__', None) or 'python')[:200]

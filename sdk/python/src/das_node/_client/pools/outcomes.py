@@ -30,6 +30,8 @@ class ChunkOutcome(NamedTuple):
     size: int
     values: list[Any]
     errors: dict[int, BaseException]
+    # The message and `after` of the `Retry` with which the next call has asked for a pause.
+    pause: tuple[str, float | None] | None = None
 
 
 def decode_outcome(
@@ -64,8 +66,8 @@ def decode_outcome(
 
 def decode_chunk(text: str, decode: Callable[[str], tuple[Any, BaseException | None]]) -> ChunkOutcome:
     """Returns the outcomes of a chunk. `decode` gets those that are text."""
-    size, values = wire.decode(text[1:], str.encode)
-    return _to_chunk_outcome(size, values, decode)
+    size, values, pause = wire.decode(text[1:], str.encode)
+    return _to_chunk_outcome(size, values, decode)._replace(pause=pause)
 
 
 def decode_crashed_chunk(
