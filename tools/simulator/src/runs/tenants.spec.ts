@@ -36,7 +36,7 @@ function run(seed: number, jobs: readonly Job[], hasFaults: boolean, mutation: M
       options: { ...spec.options, itemsPerSlot: 4, ...options },
     };
     const faultless = { raises: new Map(), crashes: new Map(), cancelAfterMs: undefined, waitsForLeader: true };
-    cluster.users.submit({ ...plan, ...faultless, spec: own as typeof spec, items, msPerItem });
+    cluster.users.submit({ ...plan, ...faultless, spec: own, items, msPerItem });
   }
   if (hasFaults) injectFaults(cluster, 900, faultPeriodMs);
   cluster.runUntil(faultPeriodMs);
