@@ -30,7 +30,17 @@ export function encodeItem(item: unknown, index: number): EncodedItem {
  * Yields the line of each item, after it has stored the large parts of the item. Adds their digests to `objects`.
  * @throws RangeError; the errors of `items` and `store`.
  */
-export async function* storeItems(
+export function storeItems(
+  items: AnyIterable<EncodedItem>,
+  store: (bytes: Uint8Array) => Promise<string>,
+  objects: Set<string>,
+): AnyIterable<string> {
+  // A generator would cost more than the encoding of a small item.
+  const isStored = Array.isArray(items) && items.every((item) => typeof item === 'string');
+  return isStored ? (items as string[]) : storeEach(items, store, objects);
+}
+
+async function* storeEach(
   items: AnyIterable<EncodedItem>,
   store: (bytes: Uint8Array) => Promise<string>,
   objects: Set<string>,
