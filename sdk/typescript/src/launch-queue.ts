@@ -6,9 +6,15 @@ export class LaunchQueue {
   readonly #waiting = new Set<() => void>();
   #running = 0;
 
+  constructor(private readonly runningMax = launchesMax) {}
+
+  get hasWaiting(): boolean {
+    return this.#waiting.size > 0;
+  }
+
   /** @throws the errors of `launch`; the reason of `signal` while the launch waits. */
   async run<T>(launch: () => Promise<T>, signal: AbortSignal): Promise<T> {
-    if (this.#running < launchesMax) this.#running += 1;
+    if (this.#running < this.runningMax) this.#running += 1;
     else await this.#wait(signal);
     try {
       return await launch();

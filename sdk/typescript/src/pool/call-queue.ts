@@ -6,6 +6,7 @@ import type { StartedJob } from '../launcher.js';
 import type { Call } from './call.js';
 import type { Session, SessionListeners } from './session.js';
 import { Sessions } from './sessions.js';
+import type { TenantTurns, TurnTaker } from './tenant-turns.js';
 
 /** A call fails if this many sessions have ended without its result. */
 const sendsMax = 5;
@@ -20,12 +21,14 @@ interface QueueOwner extends SessionListeners {
   /** Returns how many calls the current session may have. */
   findCallsMax(sessions: Sessions): number;
   countWorkers(): Promise<void>;
+  /** Without it, the queue never waits for another one. */
+  readonly turns?: TenantTurns | undefined;
   /** Without it, the queue is never idle. */
   readonly onIdle?: (() => void) | undefined;
 }
 
 /** Sends the calls of one tenant, or those without a tenant, to their sessions. */
-export class CallQueue {
+export class CallQueue implements TurnTaker {
   readonly sessions: Sessions;
   readonly changes = new Condition(new AbortController().signal);
   /** The calls that no session has, the oldest first. */
@@ -38,7 +41,8 @@ export class CallQueue {
     private readonly connection: Connection,
     private readonly owner: QueueOwner,
   ) {
-    this.sessions = new Sessions(connection, () => owner.startJob(), {
+    const start = (): Promise<StartedJob> => owner.startJob();
+    this.sessions = new Sessions(connection, () => owner.turns?.startJob(this, start) ?? start(), {
       onOutcome: () => {
         owner.onOutcome();
         this.changes.notify();
@@ -47,6 +51,14 @@ export class CallQueue {
       onLoadFailed: (error) => owner.onLoadFailed(error),
       onEnd: (session) => this.#putBack(session),
     });
+  }
+
+  needsSession(): boolean {
+    return this.#unsent.size > 0;
+  }
+
+  endTurn(): void {
+    this.sessions.retire();
   }
 
   add(call: Call): void {
@@ -100,7 +112,8 @@ export class CallQueue {
       try {
         if (this.#unsent.size >= this.#countRoom()) await this.owner.countWorkers();
         const session = await this.sessions.open();
-        session.send(this.#take(this.#countRoom()));
+        session?.send(this.#take(this.#countRoom()));
+        if (this.owner.turns?.isCrowded === true) this.endTurn();
         await this.#waitForRoom();
       } catch (thrown) {
         this.rejectUnsent(thrown);

@@ -9,6 +9,7 @@ import type { PoolOptions } from '../types.js';
 import { Dispatcher } from './dispatcher.js';
 import { PoolJobs } from './pool-jobs.js';
 import { Pool } from './pool.js';
+import { tenantSessionsMax } from './tenant-turns.js';
 import { toTarget } from './targets.js';
 import type { CallItem } from './wire.js';
 import { type WorkerApi, createMap } from './worker.js';
@@ -373,6 +374,27 @@ describe('the tenants of a pool', () => {
     expect(startJob.mock.calls.map(([, tenant]) => tenant)).toEqual(['acme', 'bolt', 'acme']);
     await pool.close();
     expect(cluster.jobs.map(({ state }) => state)).toEqual(['succeeded', 'succeeded', 'succeeded']);
+  });
+
+  it('take turns if they are too many, and an aborted call gets no session', async () => {
+    const { cluster, pool, startJob } = setUp();
+    const call = (tenant: string, signal?: AbortSignal) => settle(pool.with({ tenant, signal }).run('negate', 1));
+    const first = Array.from({ length: tenantSessionsMax }, (_, no) => call(`t${no}`));
+    await cluster.waitForItems(tenantSessionsMax - 1, 1);
+    const stop = new AbortController();
+    const waiting = [call('aborted', stop.signal), call('late')];
+    await passTurns();
+    const again = call('t1');
+    await passTurns();
+    stop.abort();
+    expect(cluster.jobs.map(({ items }) => items.length)).toEqual(first.map(() => 1));
+    await cluster.jobs[0]!.run(0);
+    for (const no of [0, 1]) await (await cluster.waitForItems(tenantSessionsMax + no, 1)).run(0);
+    expect(await Promise.all([first[0], ...waiting, again])).toMatchObject([-1, { name: 'AbortError' }, -1, -1]);
+    expect(startJob.mock.calls.slice(tenantSessionsMax).map(([, tenant]) => tenant)).toEqual(['late', 't1']);
+    const closing = pool.close({ graceMs: 10 });
+    cluster.clock.advance(10);
+    await closing;
   });
 
   it('share `maxQueue`, and end with the pool', async () => {

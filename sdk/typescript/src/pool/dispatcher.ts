@@ -14,6 +14,7 @@ import { defaultStartMs, waitForStart } from './pool-start.js';
 import { ReadinessCheck } from './readiness.js';
 import { SendLimit } from './send-limit.js';
 import type { Sessions } from './sessions.js';
+import { TenantTurns } from './tenant-turns.js';
 import { startCallName } from './wire.js';
 
 const defaultMaxQueue = 100_000;
@@ -36,6 +37,7 @@ export class Dispatcher implements Caller {
   readonly #ofTenants = new Map<string, CallQueue>();
   /** It includes the queues of idle tenants until their sessions have ended. */
   readonly #queues = new Set<CallQueue>();
+  readonly #turns = new TenantTurns(this.#closed.signal);
   readonly #pauses: LoadPauses;
   readonly #readiness: ReadinessCheck;
   readonly #unsettled = new Map<Call, CallQueue>();
@@ -148,7 +150,7 @@ export class Dispatcher implements Caller {
         this.#readiness.noteLoaded();
       },
       onLoadFailed: (error) => this.#countLoadFailure(error),
-      onIdle: tenant === undefined ? undefined : () => void this.#dropQueue(tenant, queue),
+      ...(tenant !== undefined && { turns: this.#turns, onIdle: () => void this.#dropQueue(tenant, queue) }),
     });
     this.#queues.add(queue);
     if (tenant !== undefined) this.#ofTenants.set(tenant, queue);

@@ -19,7 +19,7 @@ export class Sessions {
 
   constructor(
     private readonly connection: Connection,
-    private readonly startJob: () => Promise<StartedJob>,
+    private readonly startJob: () => Promise<StartedJob | undefined>,
     private readonly listeners: SessionListeners & { onEnd(session: Session): void },
   ) {}
 
@@ -28,11 +28,12 @@ export class Sessions {
     return this.#current?.session;
   }
 
-  /** Returns the current session, after replacing it if necessary. @throws as `startJob`. */
-  async open(): Promise<Session> {
+  /** Returns the current session, after replacing it if necessary. Returns undefined if `startJob` does. @throws as `startJob`. */
+  async open(): Promise<Session | undefined> {
     if (this.#current !== undefined && this.#isUsable(this.#current)) return this.#current.session;
     this.retire();
     const job = await this.startJob();
+    if (job === undefined) return undefined;
     const session = new Session(this.connection, job, this.listeners);
     this.#current = { session, startedAtMs: this.connection.clock.monotonic() };
     this.#endings.set(session, this.#cleanUp(session, job));
