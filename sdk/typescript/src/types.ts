@@ -88,8 +88,11 @@ export interface PlaceOptions {
   readonly env?: readonly string[] | Readonly<Record<string, string | undefined>> | undefined;
 }
 
+/** The limits that all calls and jobs of one tenant share. */
+export type TenantLimits = NonNullable<JobOptions['perTenant']>;
+
 /** The options of a pool. The options of a job among them apply to each job of the pool. */
-export interface PoolOptions extends PlaceOptions, Pick<JobOptions, PoolOptionName> {
+export interface PoolOptions extends PlaceOptions, Pick<JobOptions, Exclude<PoolOptionName, 'perTenant'>> {
   /**
    * Number of times that a call is repeated after an error, a crash or a timeout (default: 0).
    * It also applies to the items of `submit`, whose default is 2.
@@ -97,6 +100,8 @@ export interface PoolOptions extends PlaceOptions, Pick<JobOptions, PoolOptionNa
   readonly retries?: number;
   /** Maximum number of calls and items that start, such as `100/s`. All calls, jobs and replicas of the pool share it. */
   readonly rate?: string | undefined;
+  /** The limits of each tenant. A function can give each its own, for example by its plan. It runs for each new job. */
+  readonly perTenant?: TenantLimits | ((tenant: string) => TenantLimits) | undefined;
   /** Maximum number of workers (default: one for each slot of the cluster). */
   readonly concurrency?: number;
   /** Maximum number of unsettled calls (default: 100,000). Further calls fail with a `QueueFullError`. */
