@@ -219,7 +219,8 @@ function onAttemptAbandoned(state: AssignerState, job: TrackedJob, finished: Aba
   if (live === undefined) return;
   const { incompatible, reason = 'returned by its node', unstarted } = finished;
   live.hasBegunEffects = finished.mayHaveEffects;
-  if (job.stop.isWaiting) return endAttempt(state, live, reason, now, { unstarted, cause: 'returned' });
+  if (job.stop.isWaiting || live.isPausing === true)
+    return endAttempt(state, live, reason, now, { unstarted, cause: 'returned' });
   if (job.extension?.handleReturn(live, { ...finished, reason }, now)) return;
   if (incompatible !== undefined) {
     recordRefusal(state, job, live, incompatible, now);

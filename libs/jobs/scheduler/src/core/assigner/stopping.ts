@@ -26,6 +26,18 @@ const endsEarly = (next: NextStep): boolean =>
 const listItemAttempts = ({ parts }: TrackedJob): LiveAttempt[] =>
   [...parts.values()].flatMap(({ kind, live }) => (kind === 'map' ? [...live.values()] : []));
 
+/** Lets the attempts that `isPaused` selects by their jobs start no further item. The items that have started continue. */
+export function stopForPause(state: AssignerState, isPaused: (job: TrackedJob) => boolean): void {
+  const attempts = [...state.nodes.values()]
+    .flatMap(({ live }) => [...live.values()])
+    .filter(({ ref, committing, isPausing }) => {
+      const job = state.jobs.get(ref.job);
+      return !committing && !isPausing && job?.parts.get(ref.part)?.kind === 'map' && isPaused(job);
+    });
+  for (const live of attempts) live.isPausing = true;
+  requestStops(state, attempts, endlessGraceMs);
+}
+
 function requestStops({ outbox }: AssignerState, attempts: readonly LiveAttempt[], graceMs: number): void {
   for (const [node, own] of Map.groupBy(attempts, (live) => live.node))
     outbox.stops.push({ node, attempts: own.map(({ ref }) => ref), graceMs });

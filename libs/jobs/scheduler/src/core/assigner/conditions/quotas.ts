@@ -3,6 +3,7 @@ import { type Assignment, type CommittedAttempt, type JobRecord, type Waiting, d
 import { formatDuration } from '@das/kernel';
 import { mustRetryFirst } from '../failed-items.js';
 import type { AssignerState } from '../state.js';
+import { stopForPause } from '../stopping.js';
 import type { TrackedPart } from '../tracker/job-parts.js';
 import type { TrackedQuota } from '../tracker/quota-table.js';
 import type { TrackedJob } from '../tracker/tracked-job.js';
@@ -92,8 +93,11 @@ export function applyCommit(
   const rests = children.filter((child) => child.tries === part.tries && child.live.length === 0);
   const started = rests.reduce((calls, rest) => calls - countCalls(job, rest), countCalls(job, part));
   const paused = job.quotas[0] ?? job;
-  for (const { pauses = 0, cooldownMs = 0 } of children)
-    if (pauses > part.pauses) paused.pausedUntil = Math.max(paused.pausedUntil, now + cooldownMs);
+  const pausing = children.filter(({ pauses = 0 }) => pauses > part.pauses);
+  for (const { cooldownMs = 0 } of pausing) paused.pausedUntil = Math.max(paused.pausedUntil, now + cooldownMs);
+  // The committed attempt needs no request.
+  live.committing = true;
+  if (pausing.length > 0) stopForPause(state, (other) => other === job || other.quotas.some((one) => one === paused));
   for (const quota of job.quotas) {
     quota.nextStartAt -= Math.max(0, (live.admitted?.starts ?? 0) - started) * quota.gapMs;
     state.quotas.review(quota);

@@ -16,6 +16,8 @@ export interface LiveAttempt {
   usesLocks?: boolean | undefined;
   /** Its node has returned it after an item had begun, which may have had effects. */
   hasBegunEffects?: boolean | undefined;
+  /** A pause has asked the node to end the attempt early, so its return is no fault. */
+  isPausing?: boolean | undefined;
   /** Number of consecutive heartbeats that did not list the attempt. */
   absent: number;
   /** The node lists the attempt, and has reported nothing about it since the last comparison. */
