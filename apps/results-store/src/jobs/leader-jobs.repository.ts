@@ -45,7 +45,7 @@ export class LeaderJobsRepository {
   async wakeJobs({ newOptions }: RequestOf<typeof wakeJobs>): Promise<Page> {
     const isDue = sql`finished_at is null and is_asleep and start_at <= (select ${nowMs} + ${inline(limits.wakeAheadMs)})`;
     const rows = await this.db.query<Row>(
-      sql`${selectJobs()} where ${isDue} order by start_at limit ${pages.jobsMax + 1}`,
+      sql`${selectJobs()} where ${isDue} order by start_at, no limit ${pages.jobsMax + 1}`,
     );
     const page = toPage(rows, newOptions);
     const nos = rows.slice(0, page.jobs.length).map(({ no }) => no);

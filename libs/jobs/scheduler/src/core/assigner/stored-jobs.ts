@@ -192,7 +192,8 @@ const getRevision = ({ spec }: JobRecord): number => spec.revision ?? 0;
 /** Takes the options of a record if a user has changed them. Replies can overtake each other, so a record can also have older options. */
 export function takeChangedOptions(job: TrackedJob, record: JobRecord, now: number): void {
   if (getRevision(record) <= getRevision(job.record)) return;
-  job.record = { ...job.record, spec: record.spec, ageMs: record.ageMs, startsInMs: record.startsInMs };
+  const { spec, ageMs, startAt, startsInMs } = record;
+  job.record = { ...job.record, spec, ageMs, startAt, startsInMs };
   setTimes(job, now);
 }
 

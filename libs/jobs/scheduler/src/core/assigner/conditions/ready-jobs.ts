@@ -71,18 +71,23 @@ export const isAdmitted = (state: AssignerState, job: TrackedJob, now: number): 
 /** Returns undefined for a job that the backlog must not hold: it has started, or it has its own rules for getting a slot. */
 function describeUnstarted(job: TrackedJob, key: string, now: number): Unstarted | undefined {
   const { record, attempts, extension, order, quotas } = job;
-  const { spec, cut, createdAt } = record;
+  const { spec, cut, createdAt, startAt } = record;
   const { priority, tenant } = spec.options;
-  const entry = { priority, order, createdAt, isSingle: tenant !== undefined };
+  // Many jobs can have the same start time, and the leader can learn of them in any order.
+  const rank = startAt === undefined ? { dueAt: createdAt, order } : { dueAt: startAt, order: createdAt };
+  const entry = { priority, ...rank, isSingle: tenant !== undefined };
   if (findLine(spec) !== undefined) return keepsTurn(job, now) ? { ...entry, kind: quotas[0]!.name } : undefined;
   if (cut > 0 || attempts.count > 0 || extension !== undefined || isPool(spec) || !hasWork(job, now)) return undefined;
   const keys = quotas.map((quota) => quota.key).join('\n');
   return { ...entry, kind: `${priority} ${getOwner(spec)} ${spec.workerKey ?? spec.code} ${key} ${keys}` };
 }
 
-/** A job keeps its turn in the line of its tenant until it ends. Later jobs pass it only while it is paused, delayed or waits for a retry. */
+/**
+ * A job keeps its turn in the line of its tenant until it ends. Later jobs pass it only while it is paused or waits for a retry. A delayed
+ * job has its turn already, because the leader's own time for its start depends on how long its record has travelled.
+ */
 function keepsTurn(job: TrackedJob, now: number): boolean {
-  if (job.startAt > now || job.record.spec.paused === true) return false;
+  if (job.record.spec.paused === true) return false;
   const cooling = job.pending.nextCooling;
   return cooling === undefined || cooling.pauses > 0 || job.attempts.count > 0 || hasWork(job, now);
 }

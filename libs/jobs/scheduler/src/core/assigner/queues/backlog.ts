@@ -11,9 +11,14 @@ export interface Unstarted {
   /** Only the oldest job of the kind competes. That suffices for a tenant, whose jobs have one share together. */
   readonly isSingle: boolean;
   readonly priority: number;
-  readonly createdAt: number;
+  /** The creation of the job, or its start time (clock of the store). */
+  readonly dueAt: number;
+  /** Decides between jobs that are due at the same time. */
   readonly order: number;
 }
+
+const isBefore = (one: Unstarted, other: Unstarted): boolean =>
+  one.dueAt < other.dueAt || (one.dueAt === other.dueAt && one.order < other.order);
 
 interface Line {
   readonly competing: Set<JobId>;
@@ -34,7 +39,8 @@ export class Backlog {
 
   /** Adds or updates a job, or removes it if `next` is undefined. Returns the held job that competes in its place, if any. */
   set(job: JobId, next: Unstarted | undefined): JobId | undefined {
-    if (this.#jobs.get(job)?.kind === next?.kind) return undefined;
+    const before = this.#jobs.get(job);
+    if (before?.kind === next?.kind && before?.dueAt === next?.dueAt) return undefined;
     const released = this.#delete(job);
     if (next !== undefined) this.#add(job, next);
     return released;
@@ -46,15 +52,15 @@ export class Backlog {
     this.#jobs.set(job, entry);
     if (line.competing.size < (entry.isSingle ? 1 : competingMax)) return void line.competing.add(job);
     const [first] = line.competing;
-    if (!entry.isSingle || this.#jobs.get(first!)!.createdAt <= entry.createdAt) return this.#hold(line, job);
+    if (!entry.isSingle || !isBefore(entry, this.#jobs.get(first!)!)) return this.#hold(line, job);
     line.competing.delete(first!);
     line.competing.add(job);
     this.#hold(line, first!);
   }
 
   #hold(line: Line, job: JobId): void {
-    const { createdAt, order, priority } = this.#jobs.get(job)!;
-    line.held.set(job, createdAt, order);
+    const { dueAt, order, priority } = this.#jobs.get(job)!;
+    line.held.set(job, dueAt, order);
     this.#held.add(job);
     this.priorities += priority;
   }
