@@ -140,6 +140,7 @@ function toCase({ flag, path, unit, choices, placeholder, needs }: OptionField):
   const refusals = {
     script: commands,
     python: commands,
+    mapFunction: commands,
     command: scripts,
     lines: scripts,
     reduce: mapsOnly,

@@ -54,6 +54,20 @@ describe.each([
   });
 });
 
+it('starts no further item of a running part while another job has paused their quota', async () => {
+  const rest = running.node(1);
+  const quotas = [{ key: createKey() }];
+  const long = await submit(rest, 120, { quotas, params: { ms: 50 }, itemsPerPart: 120 });
+  const pausing = await submit(running.node(2), 2, { quotas, params: { pauses: 1 }, itemsPerPart: 2 });
+  const [before] = await readRuns(rest, [pausing]);
+  const runs = await readRuns(rest, [long]);
+  // The request to stop travels for a moment, so only the end of the pause counts.
+  const isInPause = ({ start }: { start: number }): boolean =>
+    start > before!.end + 1_700 && start < before!.end + 2_000;
+  expect(runs.filter(isInPause)).toEqual([]);
+  expect(runs.map(({ attempt }) => attempt)).toEqual(Array(120).fill(1));
+});
+
 it('names the quota for which a job waits, and lists the jobs of a tenant', async () => {
   const rest = running.node(1);
   const options = { tenant: `${createKey()} "é" <b>`, perTenant: { rate: '1/h' } };

@@ -5,7 +5,7 @@ import {
   findLine,
   getOwner,
   inheritedAt,
-  inheritsQuotas,
+  joinsQuota,
   limits,
   listQuotas,
 } from '@das/contracts';
@@ -142,7 +142,6 @@ function toGivenJson({ request, first, block }: NewJob, offset: number) {
 function toSchedulingJson(spec: JobSpec) {
   const { tenant, delayMs, startAt } = spec.options;
   const quotas = listQuotas(spec.options);
-  const inherited = inheritsQuotas(spec) && { set_at: inheritedAt };
   return {
     tenant,
     line: findLine(spec),
@@ -150,7 +149,11 @@ function toSchedulingJson(spec: JobSpec) {
     asked_start: startAt === undefined ? undefined : parseTime(startAt),
     ...(quotas.length > 0 && {
       quota_keys: quotas.map(({ key }) => key),
-      named: quotas.map((quota) => ({ ...quota, gap_ms: getGapMs(quota), ...inherited })),
+      named: quotas.map((quota) => ({
+        ...quota,
+        gap_ms: getGapMs(quota),
+        ...(joinsQuota(spec, quota) && { set_at: inheritedAt }),
+      })),
     }),
   };
 }

@@ -46,7 +46,7 @@ export const upsertQuotas = sql`insert into quotas (owner, key, rate, concurrenc
   select owner, key, n.rate, n.concurrency, n.gap_ms, n.set_at from (
     select distinct on (owner, x.key) owner, x.key, rate, concurrency, gap_ms, coalesce(set_at, created_at) as set_at
     from job, json_to_recordset(named) as x(key text, rate text, concurrency int, gap_ms double precision, set_at bigint)
-    order by owner, x.key, no desc) n left join quotas q using (owner, key)
+    order by owner, x.key, x.set_at is null desc, no desc) n left join quotas q using (owner, key)
   where (n.rate, n.concurrency) is distinct from (q.rate, q.concurrency) or q.set_at < n.set_at - ${inline(quotaRenewalMs)}
   order by owner, key
   on conflict (owner, key) do update set rate = excluded.rate, concurrency = excluded.concurrency, gap_ms = excluded.gap_ms,

@@ -73,7 +73,7 @@ describe('a delayed job without a cluster', () => {
 
   it.each<[PoolSubmitOptions, string]>([
     [{ startAt: new Date('soon') }, 'startAt is an invalid Date'],
-    [{ startAt: '2030-01-02' }, 'startAt: expected a time with seconds and an offset'],
+    [{ startAt: '2030-01-02' }, 'startAt: expected an existing date and a time with seconds and an offset'],
     [{ startAt: new Date(beginning), delayMs: 1 }, 'the job also has a delay'],
     [{ perTenant: { concurrency: 1 } }, 'but no tenant'],
     [{ quotas: [{ key: 'smtp', rate: 'fast' }] }, 'rate: expected a whole number'],

@@ -29,7 +29,7 @@ export const quotaStateSchema = z.object({
   key: z.string(),
   ...quotaValues,
   setAt: z.number().describe('creation of the job that has set the values (ms since 1970, database clock)'),
-  nextStartInMs: count('time until the first start that is not reserved (ms)'),
+  nextStartInMs: z.int().describe('time until the first start that is not reserved (ms); negative if it has passed'),
   pausedMs: count('remaining time of its pause (ms)'),
 });
 export type QuotaState = z.infer<typeof quotaStateSchema>;
@@ -54,14 +54,19 @@ export const hasLimit = ({ rate, concurrency }: Omit<Quota, 'key'>): boolean => 
 export const hasSharedLimit = ({ perTenant = {}, quotas = [] }: QuotaOptions): boolean =>
   hasLimit(perTenant) || quotas.some(hasLimit);
 
-/** Values that a resubmission has only inherited count as set at this time, so they replace none of a later submission. */
+/** Values that a job does not set count as set at this time, so they replace none of another submission. */
 export const inheritedAt = 1;
 
-export const inheritsQuotas = ({
-  retry,
-}: {
-  readonly retry?: { readonly setsQuotas?: boolean | undefined } | undefined;
-}): boolean => retry !== undefined && retry.setsQuotas !== true;
+/** Returns whether a job only joins this one of its quotas: it is a resubmission, or it names a tenant without `perTenant`. */
+export function joinsQuota(
+  {
+    options,
+    retry,
+  }: { readonly options: QuotaOptions; readonly retry?: { readonly setsQuotas?: boolean | undefined } | undefined },
+  { key }: Quota,
+): boolean {
+  return (retry !== undefined && retry.setsQuotas !== true) || (options.perTenant === undefined && key.includes('\t'));
+}
 
 /** Returns the key of the line in which the job waits for the earlier jobs of its tenant. The calls of an open job have no such order. */
 export function findLine(spec: { readonly options: QuotaOptions; readonly input: object }): string | undefined {

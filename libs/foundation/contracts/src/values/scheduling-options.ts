@@ -14,7 +14,8 @@ export const perNodeSchema = z
 
 const timeSchema = z.iso.datetime({
   offset: true,
-  error: 'expected a time with seconds and an offset, like "2030-01-31T09:00:00+01:00" or "2030-01-31T08:00:00Z"',
+  error:
+    'expected an existing date and a time with seconds and an offset, like "2030-01-31T09:00:00+01:00" or "2030-01-31T08:00:00Z"',
 });
 
 const perTenantSchema = z

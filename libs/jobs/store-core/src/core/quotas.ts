@@ -24,7 +24,7 @@ export interface StoredQuota extends Readonly<Quota> {
 
 export const toQuotaState = ({ nextStartAt, pausedUntil, ...values }: StoredQuota, now: number): QuotaState => ({
   ...values,
-  nextStartInMs: Math.max(0, Math.ceil(nextStartAt - now)),
+  nextStartInMs: Math.ceil(nextStartAt - now),
   pausedMs: Math.max(0, Math.ceil(pausedUntil - now)),
 });
 

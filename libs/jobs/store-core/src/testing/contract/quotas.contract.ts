@@ -51,6 +51,15 @@ function valueRules(given: NewScenario): void {
     expect(await reserve(s, old)).toMatchObject({ gapMs: 0 });
   });
 
+  it('keep the limits of a tenant if a job names none', async () => {
+    const s = await given();
+    await create(s, { tenant: 'acme', perTenant: { rate: '1/m' } });
+    const plain = await create(s, { tenant: 'acme' });
+    expect((await load(s, plain)).quotas).toMatchObject([{ rate: '1/m' }]);
+    await create(s, { tenant: 'acme', perTenant: {} });
+    expect(await reserve(s, plain)).toMatchObject({ gapMs: 0 });
+  });
+
   it('let a slow tenant reserve no start of its pool in advance', async () => {
     const s = await given();
     const pool = { quotas: [{ key: 'pool', rate: '100/s' }], perTenant: { rate: '1/h' } };

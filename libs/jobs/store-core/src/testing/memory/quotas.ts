@@ -4,8 +4,8 @@ import {
   getOwner,
   hasLimit,
   inheritedAt,
-  inheritsQuotas,
   isJobEnded,
+  joinsQuota,
   listQuotas,
 } from '@das/contracts';
 import { type StoredQuota, getGapMs, takeStarts, toQuotaState } from '../../core/quotas.js';
@@ -19,8 +19,8 @@ export const findQuotas = ({ data }: MemoryContext, job: MemoryJob): StoredQuota
 
 /** Gives the quotas of a new job its values. */
 export function setQuotas({ data }: MemoryContext, job: MemoryJob): void {
-  const setAt = inheritsQuotas(job.spec) ? inheritedAt : job.createdAt;
   for (const quota of listQuotas(job.spec.options)) {
+    const setAt = joinsQuota(job.spec, quota) ? inheritedAt : job.createdAt;
     const stored = data.quotas.get(toName(job, quota.key));
     if (stored === undefined ? !hasLimit(quota) : stored.setAt > setAt) continue;
     const { nextStartAt, pausedUntil } = stored ?? unused;

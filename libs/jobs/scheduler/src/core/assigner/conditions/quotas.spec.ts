@@ -1,4 +1,4 @@
-import type { JobOptions, JobRecord } from '@das/contracts';
+import { type JobOptions, type JobRecord, endlessGraceMs } from '@das/contracts';
 import { parseJobId } from '@das/kernel';
 import { Scenario, createJobRecord, openPart } from '../../../testing/assigner.scenario.js';
 import type { Plan } from '../plan.js';
@@ -131,6 +131,13 @@ describe('the rate of a quota', () => {
     expect(s.create('a', api('1/m'), 1, { quotas })).toEqual([]);
     expect(s.pass(2_000)).toEqual(['a']);
   });
+
+  it('counts a new rate from the last start, if the store has still named the old one', () => {
+    const s = startLeader();
+    const quotas = [{ key: 'api', rate: '1/s', setAt: 0, nextStartInMs: -57_000, pausedMs: 0 }];
+    expect(s.create('a', api('1/m'), 1, { quotas })).toEqual([]);
+    expect(s.pass(2_000)).toEqual(['a']);
+  });
 });
 
 describe('a pause that an item asks for', () => {
@@ -148,6 +155,20 @@ describe('a pause that an item asks for', () => {
     expect(s.create('other', { ...inLine, tenant: 'zeta' })).toEqual(['other']);
     expect(s.pass(2_000)).toEqual(['first']);
     expect(s.plans.at(-1)!.sends[0]!.assignments[0]).toMatchObject({ tries: 1, pauses: 1 });
+  });
+
+  it('ends the other parts of its quota early, and counts their return as no fault', () => {
+    const s = startLeader();
+    const pool = { quotas: [{ key: 'pool' }], concurrency: 1 };
+    for (const job of ['pausing', 'long']) s.create(job, pool);
+    s.create('other', {});
+    pause(s, 'pausing');
+    const stops = s.plans.flatMap((plan) => plan.drops);
+    expect(stops).toMatchObject([{ attempts: [{ job: 'long' }], graceMs: endlessGraceMs }]);
+    const attempt = stops[0]!.attempts[0]!;
+    s.do({ kind: 'attemptFinished', finished: { attempt, node: 'node-1', outcome: 'abandoned' } as never });
+    expect([...s.state.jobs.get(attempt.job)!.parts.values()]).toMatchObject([{ returned: 0 }]);
+    expect(s.pass(2_000).sort()).toEqual(['long', 'pausing']);
   });
 
   it('holds back a job without a quota', () => {
@@ -201,6 +222,33 @@ describe('the jobs of a tenant', () => {
     expect(listJobs(s.do({ kind: 'startedLoaded' }))).toEqual(['other']);
     expect(s.plans.flatMap(({ loads }) => loads)).toEqual([]);
     expect(s.do({ kind: 'allLoaded' }).loads).toEqual(['new']);
+  });
+
+  it('keep their order if they have the same start time, however late their records arrive', () => {
+    const s = startLeader();
+    const [first, second] = [2_040, 2_000].map((startsInMs, no) =>
+      createJob(`delayed-${no}`, inLine, 1, { startAt: 1e9, startsInMs }),
+    );
+    for (const record of [second!, first!]) s.load(record);
+    expect(s.create('prompt', inLine)).toEqual(['prompt']);
+    expect([s.end('prompt'), s.pass(2_000), s.pass(40)]).toEqual([[], [], ['delayed-0']]);
+    expect(s.end('delayed-0')).toEqual(['delayed-1']);
+  });
+
+  it('pass a job that is moved behind them', () => {
+    const s = startLeader();
+    const moved = createJob('moved', inLine, 1, { startAt: 1e9, startsInMs: 1_000 });
+    s.load(moved);
+    s.create('next', inLine, 1, { startAt: 1e9 + 1_000, startsInMs: 2_000 });
+    s.load({ ...moved, spec: { ...moved.spec, revision: 1 }, startAt: 1e9 + 8_000, startsInMs: 9_000 });
+    expect(s.pass(2_000)).toEqual(['next']);
+  });
+
+  it('keep their limits if one of them names none', () => {
+    const s = startLeader();
+    s.create('limited', { tenant: 'acme', perTenant: { concurrency: 1 } });
+    expect(s.create('plain', { tenant: 'acme' })).toEqual([]);
+    expect(s.create('free', { tenant: 'acme', perTenant: {} }).sort()).toEqual(['free', 'plain']);
   });
 
   it('pass a job that waits for a retry', () => {

@@ -4,7 +4,7 @@ import {
   calculateStartGapMs,
   getOwner,
   inheritedAt,
-  inheritsQuotas,
+  joinsQuota,
   listQuotas,
 } from '@das/contracts';
 import type { JobId } from '@das/kernel';
@@ -15,6 +15,8 @@ import { RankedQueue } from '../queues/ranked-queue.js';
  * gives out the exact times.
  */
 const slackMs = 100;
+
+const getGapMs = (rate: string | undefined): number => (rate === undefined ? 0 : calculateStartGapMs(rate));
 
 /** A limit that jobs share (ADR 35). Its times use the monotonic clock. */
 export class TrackedQuota {
@@ -38,7 +40,7 @@ export class TrackedQuota {
 
   setValues({ rate, concurrency = Infinity }: Pick<QuotaState, 'rate' | 'concurrency'>, setAt: number): void {
     if (setAt < this.setAt) return;
-    const gapMs = rate === this.rate ? this.gapMs : rate === undefined ? 0 : calculateStartGapMs(rate);
+    const gapMs = rate === this.rate ? this.gapMs : getGapMs(rate);
     this.nextStartAt += gapMs - this.gapMs;
     Object.assign(this, { rate, gapMs, concurrency, setAt });
   }
@@ -47,8 +49,10 @@ export class TrackedQuota {
   takeStored(stored: QuotaState, now: number): void {
     this.setValues(stored, stored.setAt);
     if (stored.pausedMs > 0) this.pausedUntil = Math.max(this.pausedUntil, now + stored.pausedMs);
-    if (stored.rate === this.rate && stored.nextStartInMs > slackMs)
-      this.nextStartAt = Math.max(this.nextStartAt, now + stored.nextStartInMs - slackMs);
+    // The record of a new job has the quota as it was before that job has set its rate.
+    const nextStartInMs = stored.nextStartInMs - getGapMs(stored.rate) + this.gapMs;
+    if (this.gapMs > 0 && nextStartInMs > slackMs)
+      this.nextStartAt = Math.max(this.nextStartAt, now + nextStartInMs - slackMs);
   }
 
   /** Counts starts against the rate. An idle quota saves up none. */
@@ -83,7 +87,7 @@ export class QuotaTable {
       const quota = this.#all.get(name) ?? new TrackedQuota(name, given.key);
       this.#all.set(name, quota);
       quota.jobs += 1;
-      quota.setValues(given, inheritsQuotas(spec) ? inheritedAt : createdAt);
+      quota.setValues(given, joinsQuota(spec, given) ? inheritedAt : createdAt);
       return quota;
     });
   }
