@@ -388,7 +388,7 @@ describe('the tenants of a pool', () => {
     await passTurns();
     stop.abort();
     expect(cluster.jobs.map(({ items }) => items.length)).toEqual(first.map(() => 1));
-    await cluster.jobs[0]!.run(0);
+    await (await cluster.waitForItems(0, 1)).run(0);
     for (const no of [0, 1]) await (await cluster.waitForItems(tenantSessionsMax + no, 1)).run(0);
     expect(await Promise.all([first[0], ...waiting, again])).toMatchObject([-1, { name: 'AbortError' }, -1, -1]);
     expect(startJob.mock.calls.slice(tenantSessionsMax).map(([, tenant]) => tenant)).toEqual(['late', 't1']);

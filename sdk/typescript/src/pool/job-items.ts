@@ -37,7 +37,7 @@ export function storeItems(
 ): AnyIterable<string> {
   // A generator would cost more than the encoding of a small item.
   const isStored = Array.isArray(items) && items.every((item) => typeof item === 'string');
-  return isStored ? (items as string[]) : storeEach(items, store, objects);
+  return isStored ? items : storeEach(items, store, objects);
 }
 
 async function* storeEach(

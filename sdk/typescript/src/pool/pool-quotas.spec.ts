@@ -33,7 +33,7 @@ it('gives each tenant the limits that a function returns', () => {
 
 it('keeps pools without a name apart if their limits differ', () => {
   const all = [{}, { rate: '2/s' }, { rate: '3/s' }, { perTenant: { rate: '2/s' } }, { rate: '2/s', timeoutMs: 5 }];
-  const keys = all.map((options) => new PoolQuotas('mail.js', options).describeSession(undefined).quotas![0]!.key);
+  const keys = all.map((options) => new PoolQuotas('mail.js', options).describeSession(undefined).quotas?.[0]?.key);
   expect(keys.map((key) => keys.indexOf(key))).toEqual([0, 1, 2, 3, 1]);
 });
 

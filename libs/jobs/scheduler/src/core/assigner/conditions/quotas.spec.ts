@@ -231,7 +231,8 @@ describe('the jobs of a tenant', () => {
     );
     for (const record of [second!, first!]) s.load(record);
     expect(s.create('prompt', inLine)).toEqual(['prompt']);
-    expect([s.end('prompt'), s.pass(2_000), s.pass(40)]).toEqual([[], [], ['delayed-0']]);
+    expect([...s.end('prompt'), ...s.pass(2_000)]).toEqual([]);
+    expect(s.pass(40)).toEqual(['delayed-0']);
     expect(s.end('delayed-0')).toEqual(['delayed-1']);
   });
 
