@@ -26,6 +26,7 @@ class PlacedItem {
   idleMs = 0;
   isCancelled = false;
   hasEnded = false;
+  hasPrinted = false;
   /** Number of replies of the executor for which the item waits. This time does not count for its timeout. */
   waits = 0;
   /** Returns the outcome for a failure that the item does not report itself. */
@@ -71,6 +72,7 @@ class PlacedItem {
   }
 
   print(fd, bytes) {
+    this.hasPrinted = true;
     const channel = this.#channel.forItem(this.head.id);
     for (let at = 0; at < bytes.length; at += printBytesMax)
       channel.send(messages.printed, Buffer.of(fd), bytes.subarray(at, at + printBytesMax));
@@ -210,7 +212,8 @@ export class Places {
     item.end();
     const frame = createItemFrame(id, outcome);
     this.#unsent.push(frame);
-    if (frame.length > recordBytesMax || !this.state.records.add(id, outcome)) return this.#send();
+    // A record could overtake the printed text, which would then miss the log of its job.
+    if (item.hasPrinted || frame.length > recordBytesMax || !this.state.records.add(id, outcome)) return this.#send();
     this.state.at(id);
     if (this.#unsent.length === 1) setImmediate(() => this.#send());
   }
