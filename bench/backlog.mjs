@@ -1,4 +1,4 @@
-// Times small jobs, lists and a change of leader on three nodes, beside many waiting or delayed jobs, and writes bench/results/backlog.json.
+// Times small jobs, lists and a change of leader on three nodes that have many waiting or delayed jobs, and writes bench/results/backlog.json.
 // `node bench/backlog.mjs [--jobs 100000] [--cases few,waiting,delayed]`. The case `few` has 1,000 waiting jobs, and also times tenants.
 import { api } from '../libs/foundation/contracts/dist/index.js';
 import { createClient, median, withCluster } from './lib/cluster.mjs';

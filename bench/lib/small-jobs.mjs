@@ -1,4 +1,4 @@
-// What the benchmarks with many one-item jobs have in common.
+// Shared helpers of the benchmarks with many one-item jobs.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';

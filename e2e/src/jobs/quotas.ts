@@ -3,7 +3,7 @@ import { type JobView, api } from '@das/contracts';
 import { parseLines, waitForEnd } from '../support/harness.js';
 import type { Rest } from '../support/rest.js';
 
-/* A script loads slowly, so the items that the leader has admitted meanwhile would start together. The first try of `params.pauses` pauses. */
+/* A script loads slowly, so the items that the leader admits during the load would start together. The first try of `params.pauses` pauses. */
 const python = (prefix: string, sleep: string): string => `import asyncio, das, time
 time.sleep(0.7)
 ${prefix}def map(item, params):

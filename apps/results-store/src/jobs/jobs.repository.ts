@@ -159,7 +159,7 @@ function selectNewest(db: Database, request: RequestOf<typeof listJobs>) {
   if (once !== undefined) jobs.andWhere(once ? 'job.command is not null' : 'job.command is null');
   const position = (cursor === undefined ? undefined : parseJobCursor(cursor)) ?? newestPosition;
   if (folder === undefined && tenant === undefined) return whereOlder(jobs, position, owner);
-  // The jobs of a folder and those of a tenant have indexes of their own.
+  // One index finds the jobs of a folder, and another finds the jobs of a tenant.
   if (folder !== undefined) jobs.andWhere({ folder_digest: toFolderDigest(folder) });
   if (owner !== undefined) jobs.andWhere({ owner });
   return whereOlder(jobs, position, undefined);

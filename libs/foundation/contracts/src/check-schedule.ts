@@ -16,7 +16,7 @@ export function checkStart({ delayMs, startAt }: Start, now: number): void {
     throw createFieldFault('startAt', 'this time is more than ten years away', { hint: 'check the year' });
 }
 
-/** @throws Fault REQUEST_INVALID if a limit for the tenant would apply to nobody. */
+/** @throws Fault REQUEST_INVALID if the job has a limit for its tenant, but no tenant. */
 export function checkTenant({ tenant, perTenant = {} }: Pick<JobOptions, 'tenant' | 'perTenant'>): void {
   if (tenant === undefined && hasLimit(perTenant))
     throw createFieldFault('tenant', 'the job has a limit for its tenant, but no tenant', {

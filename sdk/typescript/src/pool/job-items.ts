@@ -27,7 +27,7 @@ export function encodeItem(item: unknown, index: number): EncodedItem {
 }
 
 /**
- * Yields the line of each item, after it has stored the large parts of the item. Adds their digests to `objects`.
+ * Returns the lines of the items. While they are read, stores the large parts of each item, and adds their digests to `objects`.
  * @throws RangeError; the errors of `items` and `store`.
  */
 export function storeItems(

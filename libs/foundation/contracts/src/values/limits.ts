@@ -97,7 +97,7 @@ export const limits = {
   delayMsMax: 3_653 * 24 * 3600 * 1000,
   /** The leader loads a delayed job this long before its start (ms). */
   wakeAheadMs: 10_000,
-  /** A new leader loads the jobs of this last time (ms) before older ones. It covers an election, in which nobody hears of new jobs. */
+  /** A new leader loads the jobs of this last time (ms) before older ones. It covers an election, when no leader receives new jobs. */
   urgentJobsMs: 15_000,
   /** Maximum number of quotas that a job names. The start of an item locks each of them. */
   quotasMax: 8,
