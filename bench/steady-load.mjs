@@ -1,24 +1,30 @@
-// Submits one-item jobs at a constant rate to one node with a retention of one minute, and writes bench/results/steady-load.json.
-// `node bench/steady-load.mjs [--minutes 30] [--rate 500]` prints the latency, the memory and the size of the database for each minute.
+// Submits one-item jobs to one node with a retention of one minute, at half of its highest rate, and writes bench/results/steady-load.json.
+// `node bench/steady-load.mjs [--minutes 30]` prints the latency, the memory and the size of the database for each minute.
 import { setTimeout as sleep } from 'node:timers/promises';
 import pg from 'pg';
 import { median, withCluster } from './lib/cluster.mjs';
 import { getResultPath, readOptions, writeReport } from './lib/report.mjs';
-import { measureMs, readMemoryMiB, runJob, withPools } from './lib/small-jobs.mjs';
+import { callAll, measureMs, readMemoryMiB, runJob, withPools } from './lib/small-jobs.mjs';
 
-const { minutes, rate } = readOptions({ minutes: 30, rate: 500 });
+const { minutes } = readOptions({ minutes: 30 });
 const stepMs = 10;
-/** With more unfinished jobs, the cluster does not keep up, and the run ends. */
-const openMax = 60 * rate;
+const probeJobs = 10_000;
 const largestTables = `select relname as name, (pg_total_relation_size(relid) / 2 ^ 20)::float8 as size
   from pg_stat_user_tables order by size desc`;
 
+/** Returns the jobs per second of 100 callers. The first round warms the node up. */
+async function findHighestRate(pool) {
+  const run = () => measureMs(() => callAll(100, probeJobs, (n) => runJob(pool, n)));
+  await run();
+  return Math.round((1_000 * probeJobs) / (await run()));
+}
+
 /** Submits the jobs of one minute, and resolves with their latencies when the last one is submitted. */
-async function submitForMinute(pool, open) {
+async function submitForMinute(pool, rate, open) {
   const latencies = [];
   const from = performance.now();
   for (let n = 0; n < 60 * rate; await sleep(stepMs)) {
-    if (open.size > openMax) throw new Error(`${open.size} jobs have not ended`);
+    if (open.size > 60 * rate) throw new Error(`the cluster does not keep up: ${open.size} jobs have not ended`);
     for (; n < Math.min(60, (performance.now() - from) / 1_000) * rate; n++) {
       const job = measureMs(() => runJob(pool, n)).then((ms) => latencies.push(ms) && open.delete(job));
       open.add(job);
@@ -28,10 +34,12 @@ async function submitForMinute(pool, open) {
 }
 
 async function measure(cluster, pool, database) {
+  const rate = Math.round((await findHighestRate(pool)) / 2);
+  console.log(`${rate} jobs per second`);
   const open = new Set();
   const rows = [];
   for (let minute = 1; minute <= minutes; minute++) {
-    const latencies = await submitForMinute(pool, open);
+    const latencies = await submitForMinute(pool, rate, open);
     const { rows: tables } = await database.query(largestTables);
     rows.push({
       minute,
@@ -45,14 +53,14 @@ async function measure(cluster, pool, database) {
     console.log(JSON.stringify(rows.at(-1)), largest.join(', '));
   }
   await Promise.all(open);
-  return rows;
+  return { rate, rows };
 }
 
 const env = { DAS_INITIAL_CONFIG: 'sandbox=on job-retention=1m' };
-const rows = await withCluster({ nodes: 1, slots: 2, env }, async (_, cluster) => {
+const report = await withCluster({ nodes: 1, slots: 2, env }, async (_, cluster) => {
   const database = new pg.Client(cluster.databaseUrl);
   await database.connect();
   const node = { url: cluster.urls[0], token: cluster.token };
   return withPools(node, (open) => measure(cluster, open('steady'), database)).finally(() => database.end());
 });
-if (minutes >= 30) await writeReport(getResultPath('steady-load.json'), { rate, rows });
+if (minutes >= 30) await writeReport(getResultPath('steady-load.json'), report);
