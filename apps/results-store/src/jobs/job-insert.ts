@@ -1,6 +1,7 @@
 import {
   type JobSpec,
   type RequestOf,
+  calculateStartGapMs,
   type createJob,
   findLine,
   getOwner,
@@ -10,7 +11,7 @@ import {
   listQuotas,
 } from '@das/contracts';
 import { type JobId, parseTime } from '@das/kernel';
-import { findOnlyPart, type getFirstState, getGapMs, getOpenFacts } from '@das/store-core';
+import { findOnlyPart, type getFirstState, getOpenFacts } from '@das/store-core';
 import { encodePartKind } from '../database/codes.js';
 import type { StoredBytes } from '../database/compression.js';
 import { type Sql, empty, inline, nowMs, sql, toTable } from '../database/sql.js';
@@ -151,7 +152,7 @@ function toSchedulingJson(spec: JobSpec) {
       quota_keys: quotas.map(({ key }) => key),
       named: quotas.map((quota) => ({
         ...quota,
-        gap_ms: getGapMs(quota),
+        gap_ms: calculateStartGapMs(quota.rate),
         ...(joinsQuota(spec, quota) && { set_at: inheritedAt }),
       })),
     }),

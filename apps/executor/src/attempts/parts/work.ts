@@ -107,7 +107,7 @@ export function toWork(spec: JobSpec, part: Assignment, inputs: Inputs): Work {
 const startsAheadMs = 100;
 
 function countStartsAhead({ rate }: JobSpec['options'], { startGapMs = 0 }: Assignment): number | undefined {
-  const gapMs = Math.max(startGapMs, rate === undefined ? 0 : calculateStartGapMs(rate));
+  const gapMs = Math.max(startGapMs, calculateStartGapMs(rate));
   return gapMs === 0 ? undefined : Math.min(startLimits.countMax, Math.ceil(startsAheadMs / gapMs));
 }
 

@@ -12,9 +12,10 @@ export const startToleranceMs = 50;
 
 /**
  * Returns the time between two start times (ms). No period and no second then contains more starts than its share of the rate, even if
- * starts are late by {@link startToleranceMs}. The share of a second is rounded up.
+ * starts are late by {@link startToleranceMs}. The share of a second is rounded up. Without a rate, the time is 0.
  */
-export function calculateStartGapMs(rate: string): number {
+export function calculateStartGapMs(rate: string | undefined): number {
+  if (rate === undefined) return 0;
   const count = Number.parseInt(rate, 10);
   const periodMs = periodsMs[rate.at(-1) as keyof typeof periodsMs];
   const perSecond = Math.ceil((count * periodsMs.s) / periodMs);

@@ -31,8 +31,6 @@ export const toQuotaState = ({ nextStartAt, pausedUntil, ...values }: StoredQuot
 /** Returns whether only the leader may start an item of this quota. */
 export const needsAdmission = (quota: StoredQuota, now: number): boolean => hasLimit(quota) || quota.pausedUntil > now;
 
-export const getGapMs = ({ rate }: Pick<Pace, 'rate'>): number => (rate === undefined ? 0 : calculateStartGapMs(rate));
-
 /**
  * Reserves up to `count` start times from `earliest`, and advances the paces. The times follow the fastest rate, and end where a slower one
  * does not permit the next. A reservation for that later time would leave the fastest rate unused until then, also for other jobs.
@@ -42,15 +40,17 @@ export function takeStarts(
   count: number,
   earliest: number,
 ): Pick<ReplyOf<typeof reserveStarts>, 'firstAt' | 'gapMs' | 'count'> {
-  const limited = paces.filter(({ rate }) => rate !== undefined).sort((one, other) => getGapMs(one) - getGapMs(other));
+  const limited = paces
+    .filter(({ rate }) => rate !== undefined)
+    .sort((one, other) => calculateStartGapMs(one.rate) - calculateStartGapMs(other.rate));
   const [fastest] = limited;
   if (fastest === undefined) return { firstAt: earliest, gapMs: 0 };
-  const gapMs = getGapMs(fastest);
+  const gapMs = calculateStartGapMs(fastest.rate);
   const firstAt = Math.max(earliest, fastest.nextStartAt);
   for (let taken = 0, at = firstAt; taken < count; taken += 1, at += gapMs) {
     const freeAt = Math.max(...limited.map(({ nextStartAt }) => nextStartAt));
     if (freeAt > at) return { firstAt: taken === 0 ? freeAt : firstAt, gapMs, count: taken };
-    for (const pace of limited) pace.nextStartAt = at + getGapMs(pace);
+    for (const pace of limited) pace.nextStartAt = at + calculateStartGapMs(pace.rate);
   }
   return { firstAt, gapMs };
 }

@@ -47,7 +47,7 @@ export function decideChange(
     ...listChanges(spec.options, options),
   ];
   if (notes.length === 0) return { outcome: 'same' };
-  const gapMs = options.rate === undefined ? 0 : calculateStartGapMs(options.rate);
+  const gapMs = calculateStartGapMs(options.rate);
   return {
     outcome: 'changed',
     spec: { ...rest, options, revision: revision + 1, ...(paused && { paused, ...(isOrphaned && { isOrphaned }) }) },

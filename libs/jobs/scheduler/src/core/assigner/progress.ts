@@ -50,5 +50,5 @@ function estimateLeftMs({ record, results, times: { msPerItem } }: TrackedJob, s
   if (msPerItem === undefined || !record.sealed || slots === 0) return undefined;
   const remaining = Math.max(0, record.items - results.committed - results.failed);
   const { rate } = record.spec.options;
-  return Math.round(remaining * Math.max(msPerItem / slots, rate === undefined ? 0 : calculateStartGapMs(rate)));
+  return Math.round(remaining * Math.max(msPerItem / slots, calculateStartGapMs(rate)));
 }

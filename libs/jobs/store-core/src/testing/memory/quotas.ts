@@ -1,5 +1,6 @@
 import {
   type JobRecord,
+  calculateStartGapMs,
   findLine,
   getOwner,
   hasLimit,
@@ -8,7 +9,7 @@ import {
   joinsQuota,
   listQuotas,
 } from '@das/contracts';
-import { type StoredQuota, getGapMs, takeStarts, toQuotaState } from '../../core/quotas.js';
+import { type StoredQuota, takeStarts, toQuotaState } from '../../core/quotas.js';
 import { type MemoryContext, type MemoryJob, type MemoryOperation, requireJob, toJobRecord } from './data.js';
 
 const toName = ({ spec }: MemoryJob, key: string): string => `${getOwner(spec)} ${key}`;
@@ -24,7 +25,10 @@ export function setQuotas({ data }: MemoryContext, job: MemoryJob): void {
     const stored = data.quotas.get(toName(job, quota.key));
     if (stored === undefined ? !hasLimit(quota) : stored.setAt > setAt) continue;
     const { nextStartAt, pausedUntil } = stored ?? unused;
-    const times = { nextStartAt: nextStartAt + getGapMs(quota) - getGapMs(stored ?? quota), pausedUntil };
+    const times = {
+      nextStartAt: nextStartAt + calculateStartGapMs(quota.rate) - calculateStartGapMs((stored ?? quota).rate),
+      pausedUntil,
+    };
     data.quotas.set(toName(job, quota.key), { ...quota, ...times, setAt });
   }
 }

@@ -16,8 +16,6 @@ import { RankedQueue } from '../queues/ranked-queue.js';
  */
 const slackMs = 100;
 
-const getGapMs = (rate: string | undefined): number => (rate === undefined ? 0 : calculateStartGapMs(rate));
-
 /** A limit that jobs share (ADR 35). Its times use the monotonic clock. */
 export class TrackedQuota {
   rate: string | undefined;
@@ -40,7 +38,7 @@ export class TrackedQuota {
 
   setValues({ rate, concurrency = Infinity }: Pick<QuotaState, 'rate' | 'concurrency'>, setAt: number): void {
     if (setAt < this.setAt) return;
-    const gapMs = rate === this.rate ? this.gapMs : getGapMs(rate);
+    const gapMs = rate === this.rate ? this.gapMs : calculateStartGapMs(rate);
     this.nextStartAt += gapMs - this.gapMs;
     Object.assign(this, { rate, gapMs, concurrency, setAt });
   }
@@ -50,7 +48,7 @@ export class TrackedQuota {
     this.setValues(stored, stored.setAt);
     if (stored.pausedMs > 0) this.pausedUntil = Math.max(this.pausedUntil, now + stored.pausedMs);
     // The record of a new job has the quota as it was before that job has set its rate.
-    const nextStartInMs = stored.nextStartInMs - getGapMs(stored.rate) + this.gapMs;
+    const nextStartInMs = stored.nextStartInMs - calculateStartGapMs(stored.rate) + this.gapMs;
     if (this.gapMs > 0 && nextStartInMs > slackMs)
       this.nextStartAt = Math.max(this.nextStartAt, now + nextStartInMs - slackMs);
   }
