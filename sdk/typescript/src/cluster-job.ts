@@ -11,7 +11,7 @@ import { type Failure, type JobEvent, type JobOutcome, type JobView, api } from 
 import { ItemError, JobError, WorkspaceError } from './errors.js';
 import { type CodeFacts, explainFailure } from './hints.js';
 import { followLogEvents, toLogLines } from './job-log.js';
-import type { JobSource } from './job-source.js';
+import type { JobSource, TurnRequest } from './job-source.js';
 import type { JobRequest, Launch, StartedJob } from './launcher.js';
 import { type Envelope, isEnvelope, isPoolJob } from './pool/job-format.js';
 import type { LogLine, Settled, StartTime } from './types.js';
@@ -20,7 +20,7 @@ import type { LogLine, Settled, StartTime } from './types.js';
 interface JobConnection extends ClusterClient {
   openEnvelope(envelope: Envelope, signal: AbortSignal): Promise<unknown>;
   submit(request: JobRequest, signal: AbortSignal): Promise<JobView>;
-  waitBriefly(job: string, signal: AbortSignal): Promise<JobOutcome | undefined>;
+  waitInTurn(job: string, request: TurnRequest): Promise<JobOutcome | JobView>;
   launch(launch: Launch, signal: AbortSignal): Promise<StartedJob>;
   runDas(args: readonly string[], signal: AbortSignal): Promise<unknown>;
 }
@@ -90,20 +90,18 @@ export class ClusterJob implements JobSource {
     return new ClusterJob(connection, started.id, facts, launch);
   }
 
-  /** Most jobs of a pool are small, so their results come with their end. In such a job, only a failure has the key `$error`. */
-  async *readResultsSoon(signal: AbortSignal): AsyncGenerator<unknown, boolean> {
-    const { state, result } = (this.facts.isPoolJob && (await this.connection.waitBriefly(this.id, signal))) || {};
-    if (state !== 'succeeded') return false;
-    const lines =
-      result?.split('\n').slice(0, -1) ??
-      splitLines(readWithFailover(this.connection, api.getResults, { job: this.id }, { signal }));
-    for await (const line of lines) yield await this.#parseResult(line, true, signal);
-    return true;
+  /** Most jobs of a pool are small, and a program waits for many of them. */
+  waitInTurn(request: TurnRequest): Promise<JobOutcome | JobView> {
+    return this.facts.isPoolJob ? this.connection.waitInTurn(this.id, request) : request.follow();
   }
 
-  async *readResults({ items }: JobView, signal: AbortSignal): AsyncGenerator<unknown, void> {
-    const body = readWithFailover(this.connection, api.getResults, { job: this.id }, { signal });
-    for await (const line of splitLines(body)) yield await this.#parseResult(line, items.failed > 0, signal);
+  /** Only the job of a pool has an outcome instead of a view. In its results, only a failure has the key `$error`. */
+  async *readResults(ended: JobOutcome | JobView, signal: AbortSignal): AsyncGenerator<unknown, void> {
+    const mayHaveFailed = !('items' in ended) || ended.items.failed > 0;
+    const lines =
+      ('items' in ended ? undefined : ended.result?.split('\n').slice(0, -1)) ??
+      splitLines(readWithFailover(this.connection, api.getResults, { job: this.id }, { signal }));
+    for await (const line of lines) yield await this.#parseResult(line, mayHaveFailed, signal);
   }
 
   async *readSettled(signal: AbortSignal): AsyncGenerator<Settled<unknown>, void> {

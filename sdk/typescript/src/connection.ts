@@ -5,6 +5,7 @@ import { SystemClock } from '@das/platform/clock';
 import { ClusterJob } from './cluster-job.js';
 import type { CodeFacts } from './hints.js';
 import type { AnyIterable } from './items.js';
+import type { TurnRequest } from './job-source.js';
 import { Job } from './job.js';
 import {
   type JobRequest,
@@ -210,9 +211,9 @@ export class Connection extends ClusterClient {
       : this.call(api.retryJob, { job: retryOf }, options);
   }
 
-  /** Waits for the end of a job of a pool, but only for a short time. Only Node.js has pools. */
-  waitBriefly(_job: string, _signal: AbortSignal): Promise<JobOutcome | undefined> {
-    return Promise.resolve(undefined);
+  /** Waits for the end of a job of a pool. Only Node.js has pools, and lets their jobs wait together. */
+  waitInTurn(_job: string, { follow }: TurnRequest): Promise<JobOutcome | JobView> {
+    return follow();
   }
 
   /** See {@link abandonJob}. */

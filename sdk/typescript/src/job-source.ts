@@ -1,6 +1,15 @@
-import type { JobEvent, JobView } from '@das/contracts';
+import type { JobEvent, JobOutcome, JobView } from '@das/contracts';
 import type { CodeFacts } from './hints.js';
 import type { LogLine, Settled, StartTime } from './types.js';
+
+/** A wait for the end of a job, whose caller needs no events. */
+export interface TurnRequest {
+  /** Follows the events of the job, and resolves if it succeeds. */
+  readonly follow: () => Promise<JobView>;
+  /** A batch brings a small result with the end, so it is worth a try even if `follow` could start at once. */
+  readonly wantsResult: boolean;
+  readonly signal: AbortSignal;
+}
 
 /** The job behind a handle. It runs in the cluster, or in this process for a test. */
 export interface JobSource {
@@ -16,10 +25,10 @@ export interface JobSource {
   reschedule(start: StartTime, signal: AbortSignal): Promise<JobView>;
   /** Returns the new job. `key` is its idempotency key. */
   retry(key: string | undefined, signal: AbortSignal): Promise<JobSource>;
-  /** Yields the results of a job that ends soon, and returns true. Returns false if the caller must wait for the end itself. */
-  readResultsSoon(signal: AbortSignal): AsyncGenerator<unknown, boolean>;
+  /** Resolves like `follow`, or with the outcome of a job that has succeeded while it waited together with others. */
+  waitInTurn(request: TurnRequest): Promise<JobOutcome | JobView>;
   /** Yields the results of the job, which has succeeded. @throws ItemError at a failed item. */
-  readResults(ended: JobView, signal: AbortSignal): AsyncIterable<unknown>;
+  readResults(ended: JobOutcome | JobView, signal: AbortSignal): AsyncIterable<unknown>;
   /** @throws JobError after the last outcome, if the job has not succeeded. */
   readSettled(signal: AbortSignal): AsyncIterable<Settled<unknown>>;
   readOutput(stream: 'stdout' | 'stderr', signal: AbortSignal): AsyncIterable<Uint8Array>;

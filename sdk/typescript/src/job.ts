@@ -1,4 +1,4 @@
-import type { JobEvent, JobView } from '@das/contracts';
+import type { JobEvent, JobOutcome, JobView } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import { createJobError } from './cluster-job.js';
 import { checkJsonOptions } from './items.js';
@@ -98,18 +98,9 @@ export class Job<Result = unknown> {
    * @throws JobError if the job fails, is cancelled, or is paused after a reboot; ProblemError, NoClusterError.
    */
   wait(options: WaitOptions = {}): Promise<JobView> {
-    return this.#owner.run(options.signal, async (stop) => {
-      const onEvent = (event: JobEvent): void => {
-        if (event.event === 'progress' && !stop.signal.aborted) this.#report(event, options, stop);
-      };
-      const [job] = await Promise.all([
-        this.#source.follow(onEvent, stop.signal),
-        options.onLog && this.#source.followLog(options.onLog, stop.signal),
-      ]).finally(() => stop.abort());
-      options.onProgress?.({ done: job.items.committed, failed: job.items.failed, total: job.items.total });
-      if (job.state === 'failed' || job.state === 'cancelled')
-        throw createJobError(this.#source, job.state, job.failure);
-      return job;
+    return this.#owner.run(options.signal, async ({ signal }) => {
+      const ended = await this.#waitForEnd({ ...options, signal }, false);
+      return 'items' in ended ? ended : this.#source.read(signal);
     });
   }
 
@@ -151,6 +142,31 @@ export class Job<Result = unknown> {
    */
   logs({ signal }: CallOptions = {}): AsyncGenerator<LogLine, void> {
     return this.#owner.stream(signal, (stop) => this.#source.readLog(stop));
+  }
+
+  #waitForEnd(
+    options: WaitOptions & { readonly signal: AbortSignal },
+    wantsResult: boolean,
+  ): Promise<JobOutcome | JobView> {
+    const follow = (): Promise<JobView> => this.#follow(options);
+    const isWatched = (options.onProgress ?? options.onLog) !== undefined;
+    return isWatched ? follow() : this.#source.waitInTurn({ follow, wantsResult, signal: options.signal });
+  }
+
+  #follow(options: WaitOptions): Promise<JobView> {
+    return this.#owner.run(options.signal, async (stop) => {
+      const onEvent = (event: JobEvent): void => {
+        if (event.event === 'progress' && !stop.signal.aborted) this.#report(event, options, stop);
+      };
+      const [job] = await Promise.all([
+        this.#source.follow(onEvent, stop.signal),
+        options.onLog && this.#source.followLog(options.onLog, stop.signal),
+      ]).finally(() => stop.abort());
+      options.onProgress?.({ done: job.items.committed, failed: job.items.failed, total: job.items.total });
+      if (job.state === 'failed' || job.state === 'cancelled')
+        throw createJobError(this.#source, job.state, job.failure);
+      return job;
+    });
   }
 
   #report(event: ProgressEvent, { onProgress }: WaitOptions, stop: AbortController): void {
@@ -220,9 +236,6 @@ export class Job<Result = unknown> {
   }
 
   async *#readResults(options: WaitOptions & { readonly signal: AbortSignal }): AsyncGenerator<unknown, void> {
-    const { signal } = options;
-    const isWatched = (options.onProgress ?? options.onLog) !== undefined;
-    if (!isWatched && (yield* this.#source.readResultsSoon(signal))) return;
-    yield* this.#source.readResults(await this.wait(options), signal);
+    yield* this.#source.readResults(await this.#waitForEnd(options, true), options.signal);
   }
 }

@@ -22,7 +22,7 @@ const batchCharsMax = 1024 * 1024;
 const firstWaitMs = 1_000;
 /** A submission does not wait while this many responses are open, because each needs a connection. */
 const openResponsesMax = 64;
-/** Maximum time for which a job is awaited in a batch (ms). After that, its caller follows the events of the job. */
+/** The time for which {@link JobBatches.wait} waits (ms). A node that is silent for this much longer than it may wait is given up. */
 const waitMs = 5_000;
 
 /** Sends the batches of one client. No batch waits for an earlier one. */
@@ -35,7 +35,7 @@ export class JobBatches {
     mayJoin: ([first], { code }) => code === first?.code,
   });
 
-  readonly #ask = shareBatches<string, JobOutcome | undefined>(async (jobs) => this.#waitForAll(jobs), {
+  readonly #ask = shareBatches<string, JobOutcome | undefined>(async (jobs) => this.waitForAll(jobs, waitMs), {
     pause: yieldTurn,
     tasksMax: limits.batchJobsMax,
   });
@@ -46,9 +46,23 @@ export class JobBatches {
 
   constructor(private readonly client: ClusterClient) {}
 
-  /** Waits for the end of a job, but only for a short time. Resolves with undefined if the request fails. */
+  /** Waits for the end of a job, but only for a short time. Like {@link waitForAll} in other respects. */
   async wait(job: string): Promise<JobOutcome | undefined> {
     return (await this.#expected.get(job)) ?? this.#ask(job);
+  }
+
+  /** Waits with one request. Each promise resolves with undefined if the response breaks off, and rejects if the request fails. */
+  waitForAll(given: readonly string[], ms: number): Promise<JobOutcome | undefined>[] {
+    const outcomes: Outcomes = new Map();
+    const waits = given.map((job) => addOutcome(outcomes, job));
+    const request = { jobs: [...outcomes.keys()], waitMs: ms };
+    const open = ({ signal }: AbortController): Promise<Reply> =>
+      this.client.open(api.waitForJobs, request, { signal }).catch((thrown: unknown) => {
+        for (const { reject } of outcomes.values()) reject(thrown);
+        throw thrown;
+      });
+    this.#readLines(open, ms, outcomes, (line) => resolveOutcome(outcomes, line)).catch(() => undefined);
+    return waits;
   }
 
   close(): void {
@@ -79,7 +93,7 @@ export class JobBatches {
       return this.client.open(api.submitJobs, query, { upload, signal: stop.signal });
     };
     let at = 0;
-    await this.#readLines(open, outcomes, (line) => {
+    await this.#readLines(open, firstWaitMs, outcomes, (line) => {
       if (at === batch.length) return resolveOutcome(outcomes, line);
       const reply = JSON.parse(line) as Submitted;
       if (reply.job) this.#expected.set(reply.job.id, addOutcome(outcomes, reply.job.id));
@@ -91,19 +105,10 @@ export class JobBatches {
     });
   }
 
-  /** After a failure, each caller asks for its own job, and so gets the right error. */
-  #waitForAll(given: readonly string[]): Promise<JobOutcome | undefined>[] {
-    const outcomes: Outcomes = new Map();
-    const waits = given.map((job) => addOutcome(outcomes, job));
-    const request = { jobs: [...outcomes.keys()], waitMs };
-    const open = ({ signal }: AbortController) => this.client.open(api.waitForJobs, request, { signal });
-    this.#readLines(open, outcomes, (line) => resolveOutcome(outcomes, line)).catch(() => undefined);
-    return waits;
-  }
-
   /** Resolves the outcomes that the response has not brought with undefined. Gives up on a node that stops in the middle. */
   async #readLines(
     open: (stop: AbortController) => Promise<Reply>,
+    ms: number,
     outcomes: Outcomes,
     onLine: (line: string) => void,
   ): Promise<void> {
@@ -112,7 +117,7 @@ export class JobBatches {
     this.#requests.add(stop);
     try {
       const response = await open(stop);
-      cancel = this.client.clock.callAfter(2 * waitMs, () => stop.abort());
+      cancel = this.client.clock.callAfter(ms + waitMs, () => stop.abort());
       for await (const line of splitLines(readBody(response))) onLine(line);
     } finally {
       cancel();

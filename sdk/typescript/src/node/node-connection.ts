@@ -2,10 +2,11 @@ import type { HttpInit, Reply } from '@das/api-client';
 import { type Credentials, LocalNodes, askDas, runDas } from '@das/cluster-home';
 import type { JobOutcome, JobView } from '@das/contracts';
 import { type Cancel, getErrorMessage } from '@das/kernel';
-import { SystemClock, readEnvironment, requestHttp, unlessAborted } from '@das/platform/basics';
+import { SystemClock, readEnvironment, requestHttp } from '@das/platform/basics';
 import { Connection, type HoldPurpose } from '../connection.js';
 import { WorkspaceError } from '../errors.js';
 import type { AnyIterable } from '../items.js';
+import type { TurnRequest } from '../job-source.js';
 import type { JobRequest, Launch, StartedJob } from '../launcher.js';
 import type { OpenPool } from '../pool/caller.js';
 import type { Envelope } from '../pool/job-format.js';
@@ -16,6 +17,7 @@ import { FormWithInput, type Lines } from '../submission.js';
 import type { ConnectOptions, PoolOptions } from '../types.js';
 import { type Env, findCluster, mayStartCluster } from './discovery.js';
 import { JobBatches } from './job-batches.js';
+import { JobTurns } from './job-turns.js';
 import { KeepAlive } from './keep-alive.js';
 import { NodeLauncher } from './node-launcher.js';
 import { OpenPools } from './open-pools.js';
@@ -48,6 +50,7 @@ class NodeConnection extends Connection {
   readonly #launcher: NodeLauncher;
   readonly #pools: OpenPools;
   readonly #batches = new JobBatches(this);
+  readonly #turns = new JobTurns(this.#batches, this.clock);
 
   /** `env` has the environment variables with which `das` finds this cluster. */
   constructor(
@@ -103,8 +106,8 @@ class NodeConnection extends Connection {
     return this.#batches.submit({ code: code?.bundle ?? code?.text, line, signal, sendAlone });
   }
 
-  override waitBriefly(job: string, signal: AbortSignal): Promise<JobOutcome | undefined> {
-    return unlessAborted(signal, this.#batches.wait(job), () => signal.reason as Error);
+  override waitInTurn(job: string, request: TurnRequest): Promise<JobOutcome | JobView> {
+    return this.#turns.wait(job, request);
   }
 
   override openPool(source: PoolSource | URL | string, options: PoolOptions): OpenPool {

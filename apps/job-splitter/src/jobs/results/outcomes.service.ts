@@ -95,7 +95,7 @@ export class OutcomesService implements OnApplicationShutdown {
 
   /**
    * Yields each job once: when it has ended, or after `waitMs`. With `owner`, the jobs of other users count as unknown.
-   * Announcements may be lost, so it also polls the store.
+   * Announcements may be lost, so it also polls the store, ever more rarely.
    */
   async *follow(
     given: readonly JobId[],
@@ -113,7 +113,7 @@ export class OutcomesService implements OnApplicationShutdown {
       const leftMs = endAt - this.clock.monotonic();
       open = new Set(jobs.flatMap(({ job, state }) => (leftMs <= 0 || isJobEnded(state) ? [] : job)));
       if (open.size < jobs.length) yield jobs.filter(({ job }) => !open.has(job));
-      yield* ends.follow(open, Math.min(leftMs, pauseMs, apiLimits.eventsPollMs));
+      yield* ends.follow(open, Math.min(leftMs, pauseMs));
     }
   }
 

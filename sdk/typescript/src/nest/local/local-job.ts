@@ -5,7 +5,7 @@ import { createJobError, toSettled } from '../../cluster-job.js';
 import { isFinal } from '../../fail.js';
 import type { CodeFacts } from '../../hints.js';
 import { runAsRepeat } from '../../is-repeat.js';
-import type { JobSource } from '../../job-source.js';
+import type { JobSource, TurnRequest } from '../../job-source.js';
 import { isError } from '../../pool/error-values.js';
 import { type EncodedValue, decodeValue } from '../../pool/values.js';
 import { readPause } from '../../retry.js';
@@ -122,12 +122,11 @@ export class LocalJob implements JobSource {
     return Promise.resolve(this.owner.startJob({ ...plan, schedule, retry: { of: id, kept } }, key, `retry of ${id}`));
   }
 
-  /** A local job has no faster way to its results. */
-  async *readResultsSoon(): AsyncGenerator<unknown, boolean> {
-    return false;
+  waitInTurn({ follow }: TurnRequest): Promise<JobView> {
+    return follow();
   }
 
-  async *readResults(_: JobView, signal: AbortSignal): AsyncGenerator<unknown, void> {
+  async *readResults(_: unknown, signal: AbortSignal): AsyncGenerator<unknown, void> {
     for await (const outcome of this.#readOutcomes(signal)) {
       if (outcome.status === 'rejected') throw outcome.reason;
       yield outcome.value;
