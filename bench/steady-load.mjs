@@ -4,19 +4,27 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import pg from 'pg';
 import { median, withCluster } from './lib/cluster.mjs';
 import { getResultPath, readOptions, writeReport } from './lib/report.mjs';
-import { callAll, measureMs, readMemoryMiB, runJob, withPools } from './lib/small-jobs.mjs';
+import { measureMs, readMemoryMiB, runJob, withPools } from './lib/small-jobs.mjs';
 
 const { minutes } = readOptions({ minutes: 30 });
 const stepMs = 10;
-const probeJobs = 10_000;
+const probeCallers = 100;
+const failed = new AbortController();
 const largestTables = `select relname as name, (pg_total_relation_size(relid) / 2 ^ 20)::float8 as size
   from pg_stat_user_tables order by size desc`;
 
-/** Returns the jobs per second of 100 callers. The first round warms the node up. */
+/** Returns the jobs per second of callers that never pause. It counts the second minute, in which the retention has begun to delete. */
 async function findHighestRate(pool) {
-  const run = () => measureMs(() => callAll(100, probeJobs, (n) => runJob(pool, n)));
-  await run();
-  return Math.round((1_000 * probeJobs) / (await run()));
+  const from = performance.now() + 70_000;
+  let count = 0;
+  const call = async () => {
+    while (performance.now() < from + 60_000) {
+      await runJob(pool, count);
+      if (performance.now() > from) count += 1;
+    }
+  };
+  await Promise.all(Array.from({ length: probeCallers }, call));
+  return count / 60;
 }
 
 /** Submits the jobs of one minute, and resolves with their latencies when the last one is submitted. */
@@ -24,9 +32,13 @@ async function submitForMinute(pool, rate, open) {
   const latencies = [];
   const from = performance.now();
   for (let n = 0; n < 60 * rate; await sleep(stepMs)) {
+    failed.signal.throwIfAborted();
     if (open.size > 60 * rate) throw new Error(`the cluster does not keep up: ${open.size} jobs have not ended`);
     for (; n < Math.min(60, (performance.now() - from) / 1_000) * rate; n++) {
-      const job = measureMs(() => runJob(pool, n)).then((ms) => latencies.push(ms) && open.delete(job));
+      const job = measureMs(() => runJob(pool, n)).then(
+        (ms) => latencies.push(ms) && open.delete(job),
+        (error) => failed.abort(error),
+      );
       open.add(job);
     }
   }
@@ -53,6 +65,7 @@ async function measure(cluster, pool, database) {
     console.log(JSON.stringify(rows.at(-1)), largest.join(', '));
   }
   await Promise.all(open);
+  failed.signal.throwIfAborted();
   return { rate, rows };
 }
 
