@@ -9,7 +9,7 @@ export interface CodeFacts {
   readonly isSandboxed?: boolean | undefined;
   /** Set if that sandbox has the network. */
   readonly hasNetwork?: boolean | undefined;
-  /** Set if this program has submitted the job with `Pool.submit`. */
+  /** Set if the job is known to come from `Pool.submit`. */
   readonly isPoolJob?: true;
 }
 

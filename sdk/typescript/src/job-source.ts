@@ -4,7 +4,7 @@ import type { LogLine, Settled, StartTime } from './types.js';
 
 /** A wait for the end of a job, whose caller needs no events. */
 export interface TurnRequest {
-  /** Follows the events of the job, and resolves if it succeeds. */
+  /** Follows the events of the job, and resolves when it has ended. */
   readonly follow: () => Promise<JobView>;
   /** A batch brings a small result with the end, so it is worth a try even if `follow` could start at once. */
   readonly wantsResult: boolean;
@@ -25,7 +25,7 @@ export interface JobSource {
   reschedule(start: StartTime, signal: AbortSignal): Promise<JobView>;
   /** Returns the new job. `key` is its idempotency key. */
   retry(key: string | undefined, signal: AbortSignal): Promise<JobSource>;
-  /** Resolves like `follow`, or with the outcome of a job that has succeeded while it waited together with others. */
+  /** Resolves like `follow`, or with the outcome of a job that has ended while it waited together with others. */
   waitInTurn(request: TurnRequest): Promise<JobOutcome | JobView>;
   /** Yields the results of the job, which has succeeded. @throws ItemError at a failed item. */
   readResults(ended: JobOutcome | JobView, signal: AbortSignal): AsyncIterable<unknown>;

@@ -98,10 +98,9 @@ export class Job<Result = unknown> {
    * @throws JobError if the job fails, is cancelled, or is paused after a reboot; ProblemError, NoClusterError.
    */
   wait(options: WaitOptions = {}): Promise<JobView> {
-    return this.#owner.run(options.signal, async ({ signal }) => {
-      const ended = await this.#waitForEnd({ ...options, signal }, false);
-      return 'items' in ended ? ended : this.#source.read(signal);
-    });
+    return this.#owner.run(options.signal, async ({ signal }) =>
+      this.#readSucceeded(await this.#waitForEnd({ ...options, signal }, false), signal),
+    );
   }
 
   /**
@@ -153,6 +152,13 @@ export class Job<Result = unknown> {
     return isWatched ? follow() : this.#source.waitInTurn({ follow, wantsResult, signal: options.signal });
   }
 
+  /** Only the view of a job has its failure. */
+  async #readSucceeded(ended: JobOutcome | JobView, signal: AbortSignal): Promise<JobView> {
+    const job = 'items' in ended ? ended : await this.#source.read(signal);
+    if (job.state === 'failed' || job.state === 'cancelled') throw createJobError(this.#source, job.state, job.failure);
+    return job;
+  }
+
   #follow(options: WaitOptions): Promise<JobView> {
     return this.#owner.run(options.signal, async (stop) => {
       const onEvent = (event: JobEvent): void => {
@@ -163,8 +169,6 @@ export class Job<Result = unknown> {
         options.onLog && this.#source.followLog(options.onLog, stop.signal),
       ]).finally(() => stop.abort());
       options.onProgress?.({ done: job.items.committed, failed: job.items.failed, total: job.items.total });
-      if (job.state === 'failed' || job.state === 'cancelled')
-        throw createJobError(this.#source, job.state, job.failure);
       return job;
     });
   }
@@ -236,6 +240,11 @@ export class Job<Result = unknown> {
   }
 
   async *#readResults(options: WaitOptions & { readonly signal: AbortSignal }): AsyncGenerator<unknown, void> {
-    yield* this.#source.readResults(await this.#waitForEnd(options, true), options.signal);
+    const { signal } = options;
+    const ended = await this.#waitForEnd(options, true);
+    yield* this.#source.readResults(
+      ended.state === 'succeeded' ? ended : await this.#readSucceeded(ended, signal),
+      signal,
+    );
   }
 }

@@ -5,7 +5,7 @@ export { ClusterClient } from './cluster-client.js';
 export { type CompletedItem, followCompleted, followCompletedLines } from './completed-items.js';
 export { Condition, JobFeeder, abandonJob } from './job-feeder.js';
 export { NoClusterError, ProblemError, describeError, explainCertificateError, hasCode } from './errors.js';
-export { followJob, readPastEvents, readWithFailover } from './job-follower.js';
+export { followJob, openWatched, readPastEvents, readWithFailover } from './job-follower.js';
 export { callAfterSilence, compareAfterMs, quietMs, watchNode, withWatch } from './node-watch.js';
 export { parseResult } from './parse-result.js';
 export { readServerEvents, splitLines } from './sse.js';

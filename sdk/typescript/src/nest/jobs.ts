@@ -62,7 +62,7 @@ export class Jobs<T> {
     id: string,
   ): Promise<Job<Result>> {
     const status = isId(id) ? await this.#das.job(id).status().catch(ignoreMissing) : undefined;
-    const facts = { isSandboxed: true, hasNetwork: status?.network };
+    const facts = { isSandboxed: true, hasNetwork: status?.network, isPoolJob: true as const };
     // The cluster also accepts `last` for an ID, with which a stranger could find the job of someone else.
     if (status?.id === id && readCallName(status) === joinCallName(this.#provider, method))
       return Das.getConnection(this.#das).openJob(id, facts);

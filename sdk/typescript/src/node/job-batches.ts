@@ -1,5 +1,5 @@
 /* The jobs that a program submits or awaits in one turn of the event loop share a request. */
-import { type ClusterClient, NoClusterError, ProblemError, type Reply, readBody, splitLines } from '@das/api-client';
+import { type ClusterClient, NoClusterError, ProblemError, openWatched, readBody, splitLines } from '@das/api-client';
 import { type JobOutcome, type JobView, type Submitted, api, limits } from '@das/contracts';
 import { shareBatches } from '@das/kernel';
 import { yieldTurn } from '@das/platform/basics';
@@ -14,6 +14,7 @@ export interface BatchedSubmission {
   readonly sendAlone: () => Promise<JobView>;
 }
 
+type Body = AsyncIterable<Uint8Array>;
 type Outcomes = Map<string, PromiseWithResolvers<JobOutcome | undefined>>;
 
 /** Maximum length of the lines of one request (characters). In UTF-8, they still fit into a body. */
@@ -56,11 +57,14 @@ export class JobBatches {
     const outcomes: Outcomes = new Map();
     const waits = given.map((job) => addOutcome(outcomes, job));
     const request = { jobs: [...outcomes.keys()], waitMs: ms };
-    const open = ({ signal }: AbortController): Promise<Reply> =>
-      this.client.open(api.waitForJobs, request, { signal }).catch((thrown: unknown) => {
+    const open = async ({ signal }: AbortController): Promise<Body> => {
+      try {
+        return (await openWatched(this.client, api.waitForJobs, request, { signal })).body;
+      } catch (thrown) {
         for (const { reject } of outcomes.values()) reject(thrown);
         throw thrown;
-      });
+      }
+    };
     this.#readLines(open, ms, outcomes, (line) => resolveOutcome(outcomes, line)).catch(() => undefined);
     return waits;
   }
@@ -87,10 +91,10 @@ export class JobBatches {
     const upload = batch.map(({ line }) => line).join('\n');
     const query = { waitMs: this.#requests.size < openResponsesMax ? firstWaitMs : 0 };
     const outcomes: Outcomes = new Map();
-    const open = (stop: AbortController): Promise<Reply> => {
+    const open = async (stop: AbortController): Promise<Body> => {
       for (const { signal } of batch) signal.addEventListener('abort', () => stop.abort());
       if (batch.some(({ signal }) => signal.aborted)) stop.abort();
-      return this.client.open(api.submitJobs, query, { upload, signal: stop.signal });
+      return readBody(await this.client.open(api.submitJobs, query, { upload, signal: stop.signal }));
     };
     let at = 0;
     await this.#readLines(open, firstWaitMs, outcomes, (line) => {
@@ -107,7 +111,7 @@ export class JobBatches {
 
   /** Resolves the outcomes that the response has not brought with undefined. Gives up on a node that stops in the middle. */
   async #readLines(
-    open: (stop: AbortController) => Promise<Reply>,
+    open: (stop: AbortController) => Promise<Body>,
     ms: number,
     outcomes: Outcomes,
     onLine: (line: string) => void,
@@ -116,9 +120,9 @@ export class JobBatches {
     let cancel = (): void => undefined;
     this.#requests.add(stop);
     try {
-      const response = await open(stop);
+      const body = await open(stop);
       cancel = this.client.clock.callAfter(ms + waitMs, () => stop.abort());
-      for await (const line of splitLines(readBody(response))) onLine(line);
+      for await (const line of splitLines(body)) onLine(line);
     } finally {
       cancel();
       this.#requests.delete(stop);

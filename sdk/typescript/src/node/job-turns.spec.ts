@@ -1,4 +1,5 @@
-import type { JobOutcome, JobView } from '@das/contracts';
+import { NoClusterError, ProblemError } from '@das/api-client';
+import type { JobOutcome, JobView, Problem } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import { yieldTurn } from '@das/platform/basics';
 import { JobTurns, turnsMax } from './job-turns.js';
@@ -54,15 +55,34 @@ it.each([{ state: 'running' as const }, undefined])('after %p, a job takes a fre
 });
 
 it.each([
-  ['a failed job', () => Promise.resolve({ state: 'failed' })],
   ['an unknown job', () => Promise.resolve({ problem: {} })],
-  ['a failed request', () => Promise.reject(new Error('no cluster'))],
+  ['a refused request', () => Promise.reject(new ProblemError({ status: 403 } as Problem))],
 ])('%s gets its error without waiting for a turn', async (_, reply) => {
   const { requests, streams } = await startWaits(turnsMax + 1, true);
   requests[0]!.resolve(reply() as Promise<JobOutcome>);
   await settle();
 
   expect(streams).toHaveLength(turnsMax + 1);
+});
+
+it.each([
+  ['a failed job', () => Promise.resolve({ state: 'failed' }), 'fulfilled'],
+  ['a lost cluster', () => Promise.reject(new NoClusterError('no node responds')), 'rejected'],
+])('%s ends the wait without a stream', async (_, reply, status) => {
+  const { requests, streams, waits } = await startWaits(turnsMax + 1, true);
+  requests[0]!.resolve(reply() as Promise<JobOutcome>);
+
+  expect(await Promise.allSettled(waits.slice(-1))).toMatchObject([{ status }]);
+  expect(streams).toHaveLength(turnsMax);
+});
+
+it('a job waits on in a batch while the store is unavailable', async () => {
+  const { requests, streams } = await startWaits(turnsMax + 1, true);
+  requests[0]!.reject(new ProblemError({ status: 503 } as Problem));
+  await settle();
+
+  expect(streams).toHaveLength(turnsMax);
+  expect(requests).toHaveLength(2);
 });
 
 it('an aborted wait sends no further request', async () => {

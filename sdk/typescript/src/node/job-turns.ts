@@ -1,4 +1,5 @@
 /* A stream of events has its own connection, and costs more than a small job. With one for each waiting job, a backlog would feed itself. */
+import { NoClusterError, ProblemError } from '@das/api-client';
 import { type JobOutcome, type JobView, isJobEnded, limits } from '@das/contracts';
 import { type Clock, shareBatches } from '@das/kernel';
 import { sleep, unlessAborted } from '@das/platform/basics';
@@ -7,9 +8,10 @@ import type { JobBatches } from './job-batches.js';
 
 /** Maximum number of jobs whose events a client follows only to learn their end, or a pause. */
 export const turnsMax = 64;
-/** The other jobs are gathered for `gatherMs`, and then awaited for `longWaitMs`, so that many of them need few requests. */
+/** The other jobs are gathered for this time, so that many of them need few requests (ms). */
 const gatherMs = 500;
-const longWaitMs = 30_000;
+/** A response begins with its first line, and the client waits 20 s for that. */
+const longWaitMs = 15_000;
 
 type Waiter = Pick<TurnRequest, 'signal'> & { readonly job: string };
 type Reply = Promise<JobOutcome | undefined>;
@@ -27,17 +29,14 @@ export class JobTurns {
     this.#waitLong = shareBatches<Waiter, JobOutcome | undefined>(async (all) => this.#waitForAll(all), { pause });
   }
 
-  /** Resolves with the outcome of a job that has succeeded in a batch, or else like `follow`, which knows the right error. */
+  /** Resolves with the outcome of a job that has ended in a batch, or else like `follow`. @throws NoClusterError. */
   async wait(job: string, { follow, wantsResult, signal }: TurnRequest): Promise<JobOutcome | JobView> {
     for (let isFirst = true; this.#taken >= turnsMax || (isFirst && wantsResult); isFirst = false) {
       const reply = isFirst ? this.batches.wait(job) : this.#waitLong({ job, signal });
-      const outcome = await unlessAborted(
-        signal,
-        reply.catch(() => null),
-        () => signal.reason as Error,
-      );
-      if (outcome?.state === 'succeeded') return outcome;
-      if (outcome === null || (outcome !== undefined && ('problem' in outcome || isJobEnded(outcome.state)))) break;
+      const line = await unlessAborted(signal, reply.catch(toLine), () => signal.reason as Error);
+      // The job gets the right error from its own request.
+      if (line !== undefined && 'problem' in line) break;
+      if (line !== undefined && isJobEnded(line.state)) return line;
     }
     this.#taken += 1;
     return follow().finally(() => (this.#taken -= 1));
@@ -52,4 +51,10 @@ export class JobTurns {
     }
     return waiters.map(({ job }) => replies.get(job));
   }
+}
+
+/** A job outlasts an outage of the store, and so does the wait for it. */
+function toLine(thrown: unknown): { readonly problem: unknown } | undefined {
+  if (thrown instanceof NoClusterError) throw thrown;
+  return thrown instanceof ProblemError && thrown.status === 503 ? undefined : { problem: thrown };
 }
