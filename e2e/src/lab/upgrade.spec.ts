@@ -1,6 +1,6 @@
 // @tier release
 import { createHash } from 'node:crypto';
-import { lstatSync, readFileSync, readdirSync } from 'node:fs';
+import { copyFileSync, lstatSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { JobView, NodeView } from '@das/contracts';
 import { SystemClock } from '@das/platform';
@@ -8,7 +8,7 @@ import { useHomeDatabase } from '@das/embedded-servers';
 import { createTestFolder } from '@das/testing/folder';
 import { startProcess } from '../support/command-line.js';
 import { Gate } from '../support/gate.js';
-import { lines, needsCluster, until, writeFiles } from '../support/harness.js';
+import { lines, needsCluster, until, userHome, writeFiles } from '../support/harness.js';
 import { Installation, versions } from './next-version.js';
 
 needsCluster();
@@ -62,6 +62,28 @@ async function describeHome(): Promise<Record<string, string>> {
 }
 
 afterEach(() => tryDas(['down']));
+
+it('das cluster restart stops no node if the Node.js of the supervisor cannot start it again', async () => {
+  const runtime = join(createTestFolder(), 'node');
+  const own = new Installation();
+  const ownHome = join(createTestFolder(), 'home');
+  const run = (...words: string[]) => own.run(ownHome, words, folder);
+  copyFileSync(process.execPath, runtime);
+  const env = { ...process.env, ...userHome, ...own.env };
+  await startProcess([runtime, own.program, '--home', ownHome, 'up', '--detach'], folder, env).ended;
+  try {
+    expect(await run('cluster', 'restart')).toMatchObject({ code: 0 });
+    rmSync(runtime);
+    copyFileSync('/bin/false', runtime);
+
+    expect((await run('cluster', 'restart')).stderr).toMatch(
+      /cannot run this version: exit code 1\n +hint: run `das down`/,
+    );
+    expect(await run('status')).toMatchObject({ code: 0 });
+  } finally {
+    await run('down');
+  }
+});
 
 it('das down and das up upgrade a home with a running job, and the old version then changes nothing', async () => {
   using gate = new Gate();

@@ -1,9 +1,11 @@
+import { spawnSync } from 'node:child_process';
+import { readlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { api } from '@das/contracts';
 import { type ClusterState, findSupervisor, isAlive, readState, resolveHome, signalProcess } from '@das/cluster-home';
 import { waitUntil } from '@das/platform/basics';
 import { readLastLine } from '@das/embedded-servers';
-import { startLimitMs } from '@das/kernel';
+import { startLimitMs, tryOr } from '@das/kernel';
 import type { Context, GlobalOptions } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
 
@@ -27,6 +29,7 @@ export async function restartNodes(context: Context<GlobalOptions & { rolling?: 
     throw new UsageError(`the nodes in ${home} are ${state.state}, so they cannot be restarted`, {
       hint: '`das status` shows the reason',
     });
+  checkRuntime(state.supervisor.pid, io.program ?? '');
   const restarted: string[] = [];
   const restart = async (name: string): Promise<void> => {
     await restartNode(context, home, name);
@@ -36,6 +39,21 @@ export async function restartNodes(context: Context<GlobalOptions & { rolling?: 
   if (options.rolling !== true) await Promise.all(state.nodes.map(({ name }) => restart(name)));
   while (restarted.length < state.nodes.length) await restart(await chooseNext(context, home, restarted));
   await context.print({ home, restarted }, `restarted ${restarted.join(', ')}`);
+}
+
+/** The supervisor starts the nodes with its own path of Node.js. If that cannot run this version, they would stop and stay down. */
+function checkRuntime(supervisor: number, program: string): void {
+  const runtime = tryOr(() => readlinkSync(`/proc/${supervisor}/exe`).replace(/ \(deleted\)$/, ''), process.execPath);
+  if (runtime === process.execPath) return;
+  const { status, stderr, error } = spawnSync(runtime, [program, '--version'], {
+    encoding: 'utf8',
+    timeout: startLimitMs,
+  });
+  if (status === 0) return;
+  const cause = error?.message ?? /(?<=^error: ).*/m.exec(stderr)?.[0] ?? `exit code ${status}`;
+  throw new UsageError(`the nodes were started with ${runtime}, which cannot run this version: ${cause}`, {
+    hint: 'run `das down`, and start them with your original command; for a service, run `das service install` again',
+  });
 }
 
 const readNodes = async (home: string): Promise<Node[]> => (await readState(home))?.nodes ?? [];
