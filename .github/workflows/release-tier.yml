@@ -22,7 +22,7 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
-          # A test builds the oldest supported release from the history.
+          # Tests build the earlier releases from the history.
           fetch-depth: 0
       - uses: ./.github/actions/prepare
       - run: npm test -- --release

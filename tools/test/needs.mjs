@@ -25,8 +25,8 @@ const otherPostgresVersion = '14';
 const otherPostgres = join(chooseFolder('postgres'), otherPostgresVersion);
 /** The newest Postgres that DAS Node refuses. */
 const tooOldPostgres = join(chooseFolder('postgres'), '13');
-/** The oldest version of DAS Node whose homes and backups this one reads. */
-const oldestRelease = { version: '0.3.0', commit: '39006a486326ee209e76ab137e780021bd4e8a04' };
+/** The earlier versions of DAS Node whose homes and backups this one reads. */
+const oldReleases = JSON.parse(readFileSync(join(root, 'tools/test/old-releases.json'), 'utf8'));
 
 const pins =
   JSON.parse(readFileSync(join(root, 'libs/launcher/binary-installer/lock.json'), 'utf8'))[process.arch] ?? {};
@@ -62,7 +62,8 @@ export const programEnv = {
   DAS_TEST_STAND_INS: chooseFolder('stand-ins-2'),
   DAS_TEST_NEST_PROJECT: chooseFolder('nest-project-2'),
   DAS_TEST_BUNDLER_PROJECTS: chooseFolder('bundler-projects'),
-  DAS_TEST_OLDEST_RELEASE: chooseFolder(`release-${oldestRelease.version}`),
+  // The version follows this prefix.
+  DAS_TEST_RELEASES: chooseFolder('release-'),
   DAS_TEST_SURVEY_BIN: join(chooseFolder('survey'), 'bin'),
   DAS_TEST_CONDA: chooseFolder('conda'),
   DAS_TEST_CONDA_ENVIRONMENT: join(chooseFolder('conda-envs'), 'ml'),
@@ -77,6 +78,11 @@ const hasProgram = (name) => folders.some((folder) => existsSync(join(folder, na
 const hasPostgres = () => Boolean(process.env.DAS_PG_BIN) || hasProgram('initdb') || existsSync('/usr/lib/postgresql');
 const toModules = (...names) => names.map((name) => `/usr/lib/python3/dist-packages/${name}`);
 const fromConda = (packages, prefix = condaFolder) => ({ prefix, packages });
+
+function toOldRelease({ version, commit }) {
+  const folder = programEnv.DAS_TEST_RELEASES + version;
+  return { paths: [folder], command: ['sh', join(root, 'tools/test/old-release.sh'), folder, commit] };
+}
 
 function toSystemImage(name, suite) {
   const folder = join(programEnv.DAS_TEST_SYSTEMS, name);
@@ -281,10 +287,8 @@ export const table = {
     paths: [programEnv.DAS_TEST_BUNDLER_PROJECTS],
     command: ['sh', join(root, 'tools/test/bundler-projects.sh'), programEnv.DAS_TEST_BUNDLER_PROJECTS],
   },
-  'oldest-release': {
-    paths: [programEnv.DAS_TEST_OLDEST_RELEASE],
-    command: ['sh', join(root, 'tools/test/old-release.sh'), programEnv.DAS_TEST_OLDEST_RELEASE, oldestRelease.commit],
-  },
+  'oldest-release': toOldRelease(oldReleases[0]),
+  'previous-release': toOldRelease(oldReleases.at(-1)),
   mirror: { isMet: isMirrorFilled },
   'bare-debian': {
     paths: [programEnv.DAS_TEST_BARE_DEBIAN],

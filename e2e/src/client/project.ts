@@ -12,23 +12,14 @@ export class Project {
   constructor(readonly folder: string) {}
 
   /** Creates an empty project with the client. Returns the path of the tarball. */
-  async install(): Promise<string> {
+  async install(clone = repository): Promise<string> {
     await writeFiles(this.folder, { 'package.json': '{ "type": "module" }' });
-    return this.addClient();
+    return this.addClient(clone);
   }
 
-  /** Packs the client, and installs the tarball without a registry. Returns its path. */
-  async addClient(): Promise<string> {
-    const tarball = await this.run([
-      'npm',
-      '--prefix',
-      repository,
-      'run',
-      '--silent',
-      'package:client',
-      '--',
-      this.folder,
-    ]);
+  /** Packs the client of a clone, and installs the tarball without a registry. Returns its path. */
+  async addClient(clone = repository): Promise<string> {
+    const tarball = await this.run(['npm', '--prefix', clone, 'run', '--silent', 'package:client', '--', this.folder]);
     await this.run(['npm', 'install', '--offline', '--no-audit', '--no-fund', tarball.trim()]);
     return tarball.trim();
   }

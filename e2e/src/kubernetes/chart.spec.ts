@@ -6,9 +6,8 @@ import { needs } from '@das/testing/run';
 import { Network } from '../faults/network/network.js';
 import { dasProgram, needsCluster, parseLines, repository, until } from '../support/harness.js';
 import { ControlPlane, namespace, readOutput } from './control-plane.js';
-import { provideDatabase } from './database.js';
-import { listKind } from './objects.js';
-import { Pods, podHosts, podStartMsMax } from './pods.js';
+import { formatSetUp, installChart } from './install-chart.js';
+import { type Pods, podHosts, podStartMsMax } from './pods.js';
 
 needsCluster();
 needs('mount', 'tun', 'iproute', 'nftables', 'kubernetes', 'helm', 'wget');
@@ -90,7 +89,7 @@ describe('the API server', () => {
 });
 
 describe('the pods of the chart, as plain processes', () => {
-  const setUp = `${process.execPath} ${dasProgram} cluster setup --kubernetes das --out secrets | kubectl apply --server-side -f -`;
+  const setUp = formatSetUp([process.execPath, dasProgram]);
   let pods: Pods;
   let admin = '';
   let worker = '';
@@ -114,21 +113,7 @@ describe('the pods of the chart, as plain processes', () => {
   }
 
   beforeAll(async () => {
-    await plane.ask(`${setUp} && helm install ${chart} --set autoscaling.enabled=true,worker.labels.pool=a`);
-    await plane.ask('kubectl scale deployment das-worker --replicas 0');
-    pods = new Pods(plane, [
-      { name: 'db', namespace, labels: { 'cnpg.io/cluster': 'das-db', app: 'das-db-rw' } },
-      { name: 'keda', namespace: 'keda', labels: {} },
-    ]);
-    await provideDatabase(plane, await pods.refresh());
-    // A process keeps the names that exist at its start.
-    await until('the pods exist', async () => listKind(await pods.refresh(), 'Pod').length === 7);
-    const servers = [...(await pods.start('control', 3)), ...(await pods.start('bus', 3))];
-    [admin = ''] = await pods.start('admin', 1);
-    for (const name of servers) await pods.waitUntilReady(name);
-    await pods.waitFor(admin, 'writes the invitation', async () =>
-      listKind(await pods.refresh(), 'Secret').some(({ data }) => data?.['invitation'] !== undefined),
-    );
+    ({ pods, admin } = await installChart(plane, `${setUp} && helm install ${chart}`));
   }, longMs);
 
   it(

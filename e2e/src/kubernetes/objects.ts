@@ -13,6 +13,7 @@ export interface Probe {
 }
 
 export interface Container {
+  readonly image: string;
   readonly command: readonly string[];
   readonly workingDir?: string;
   readonly env: readonly { name: string; value?: string; valueFrom?: { fieldRef: { fieldPath: string } } }[];
@@ -38,6 +39,7 @@ export interface Source {
 
 export interface Volume extends Source {
   readonly name: string;
+  readonly persistentVolumeClaim?: object;
   readonly projected?: { sources: readonly Source[]; defaultMode: number };
 }
 

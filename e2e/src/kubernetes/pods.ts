@@ -1,6 +1,8 @@
-import { chmod, chown, mkdir, readdir, symlink, writeFile } from 'node:fs/promises';
+import { chmod, chown, mkdir, readdir, rm, symlink, writeFile } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { previous } from '../lab/old-releases.js';
 import type { Ended } from '../support/command-line.js';
 import { repository, until, writeFiles } from '../support/harness.js';
 import { listDescendants } from '../support/processes.js';
@@ -19,9 +21,11 @@ import {
 type Pod = ApiObject<'Pod'>;
 
 /** The hosts of the network that pods get. */
-export const podHosts = Array.from({ length: 9 }, (_, index) => `pod-${index}`);
+export const podHosts = Array.from({ length: 10 }, (_, index) => `pod-${index}`);
 /** The place of the package in the image of infra/Dockerfile. */
 const installed = '/usr/local/lib/node_modules/das-node';
+/** The image with the previous release. All other images have this version. */
+export const previousImage = `das-node:${previous.version}`;
 /** The time that the startup probes of the chart give a pod. */
 export const podStartMsMax = 300_000;
 
@@ -102,6 +106,15 @@ export class Pods {
     return ended;
   }
 
+  /** Stops a pod of a StatefulSet, and starts its successor, as a rollout does. Resolves when that is ready. */
+  async replace(name: string): Promise<void> {
+    await this.stop(name, 'SIGTERM');
+    await this.plane.ask(`kubectl delete pod ${name} --ignore-not-found`);
+    const find = async () => listKind(await this.refresh(), 'Pod').find(({ metadata }) => metadata.name === name);
+    await this.#startPod(await until(`Kubernetes has created ${name} again`, find));
+    await this.waitUntilReady(name);
+  }
+
   /** Returns the text of /etc/hosts. */
   formatHosts(): string {
     const { network } = this.plane;
@@ -134,7 +147,7 @@ export class Pods {
 
   async #startPod(pod: Pod): Promise<void> {
     const { name } = pod.metadata;
-    const [{ command, env, workingDir = '/', volumeMounts }] = pod.spec.containers;
+    const [{ image, command, env, workingDir = '/', volumeMounts }] = pod.spec.containers;
     const host = this.#getHost(name);
     const folder = join(this.plane.folder, name);
     const fields: Record<string, string> = { 'metadata.name': name, 'status.podIP': this.plane.network.address(host) };
@@ -143,7 +156,7 @@ export class Pods {
       text.replaceAll(/\$\((\w+)\)/g, (all, key: string) => variables[key] ?? all);
     for (const { name: key, value = '', valueFrom } of env)
       variables[key] = valueFrom ? fields[valueFrom.fieldRef.fieldPath]! : expand(value);
-    const mounts = await createRoot(folder, `${this.formatHosts()}${fields['status.podIP']} ${name}\n`);
+    const mounts = await createRoot(folder, image, `${this.formatHosts()}${fields['status.podIP']} ${name}\n`);
     for (const volume of pod.spec.volumes) await this.#createVolume(pod, volume, join(folder, volume.name));
     for (const mount of volumeMounts)
       mounts.push(mount.readOnly ? '--ro-bind' : '--bind', join(folder, mount.name), mount.mountPath);
@@ -160,9 +173,11 @@ export class Pods {
     });
   }
 
-  /** Like the kubelet, leaves the volume to root and the group `fsGroup`, and links the files. */
+  /** Like the kubelet, leaves the volume to root and the group `fsGroup`, and links the files. Only a claimed volume outlives its pod. */
   async #createVolume(pod: Pod, volume: Volume, folder: string): Promise<void> {
     const { fsGroup } = pod.spec.securityContext;
+    if (volume.persistentVolumeClaim !== undefined && existsSync(folder)) return;
+    await rm(folder, { recursive: true, force: true });
     await mkdir(folder);
     await chown(folder, 0, fsGroup);
     await chmod(folder, 0o2777);
@@ -192,8 +207,9 @@ export class Pods {
 }
 
 /** Returns the options of bubblewrap for a root that resembles the image. */
-async function createRoot(folder: string, hosts: string): Promise<string[]> {
-  await mkdir(folder);
+async function createRoot(folder: string, image: string, hosts: string): Promise<string[]> {
+  const clone = image === previousImage ? previous.folder : repository;
+  await mkdir(folder, { recursive: true });
   await writeFiles(folder, { hosts });
   await writeFile(join(folder, 'das'), `#!/bin/sh\nexec node ${installed}/dist/das.js "$@"\n`, { mode: 0o755 });
   const parents = ['bin', 'lib', 'lib/node_modules', 'lib/node_modules/das-node'].flatMap((path) => [
@@ -204,7 +220,7 @@ async function createRoot(folder: string, hosts: string): Promise<string[]> {
     ...['/usr', '/etc', '/bin', '/lib', '/lib64', '/sys'].flatMap((path) => ['--ro-bind-try', path, path]),
     ...['--dev', '/dev', '--dir', '/setup', '--tmpfs', '/usr/local', ...parents],
     // The folder of the clone itself may be closed to other users.
-    ...(await readdir(repository)).flatMap((name) => ['--ro-bind', join(repository, name), join(installed, name)]),
+    ...(await readdir(clone)).flatMap((name) => ['--ro-bind', join(clone, name), join(installed, name)]),
     ...['--ro-bind', process.execPath, '/usr/local/bin/node'],
     ...['--ro-bind', join(folder, 'das'), '/usr/local/bin/das', '--ro-bind', join(folder, 'hosts'), '/etc/hosts'],
     // The default seccomp profile of container runtimes denies the namespaces that bubblewrap needs.

@@ -16,21 +16,21 @@ import { softwareVersion } from '@das/contracts';
 import { createTestFolder } from '@das/testing/folder';
 import { type Ended, startProcess } from '../support/command-line.js';
 import { repository, userHome } from '../support/harness.js';
-import { oldestFolder } from './oldest-release.js';
+import { previous } from './old-releases.js';
 
 /*
  * Builds the next release from the bundles of this one, in less than a second. It has one more option of jobs, `--colour`, and one more
  * migration, which adds a column to every table. The product contains no hook for this.
  */
 
-/** `oldest` is the real 0.3.0, so a test with it needs `oldest-release`. */
-export type Build = 'oldest' | 'current' | 'next';
+/** `previous` is a real release, so a test with it needs `previous-release`. */
+export type Build = 'previous' | 'current' | 'next';
 
 const [major, minor = 0] = softwareVersion.split('.').map(Number);
 const nextRelease = `${major}.${minor + 1}.0`;
 /** The version that `das --version` and `das nodes` print for each build. */
 export const versions = {
-  oldest: '0.3.0+00000000',
+  previous: `${previous.version}+00000000`,
   current: `${softwareVersion}+aaaaaaaa`,
   next: `${nextRelease}+bbbbbbbb`,
 } as const;
@@ -39,7 +39,15 @@ const addColumns = `do $$ declare t text; begin
   for t in select tablename from pg_tables where schemaname = current_schema() and tablename not like '%migration%'
   loop execute format('alter table %I add column colour text', t); end loop; end $$`;
 const migration = { name: 'Colours_4102444800000', statements: [addColumns] };
-const option = { flag: '--colour', unit: 'text', placeholder: 'name', group: 'code', help: 'colour', fallback: 'none' };
+const option = {
+  traits: [],
+  flag: '--colour',
+  unit: 'text',
+  placeholder: 'name',
+  group: 'code',
+  help: 'colour',
+  fallback: 'none',
+};
 
 /** Each patch is a pattern in the bundles, and its replacement. */
 const patches: readonly (readonly [RegExp, string])[] = [
@@ -62,12 +70,7 @@ const copied = [
   'extensions/workspace/mount/python',
   'libs/runtime/workers/nodejs',
 ];
-const copiedOfOldest = [
-  'libs/sandbox/python',
-  'libs/workers/python',
-  'libs/remote-execution/python',
-  'libs/workers/nodejs',
-];
+const copiedOfPrevious = copied.map((path) => path.replace('extensions/', 'libs/'));
 const linked = ['package.json', 'node_modules', 'apps', 'docs', 'sdk', 'dist/proto'];
 const chunkName = /(?<=["'](?:\.\/)?)[\w.-]+[.-][\w-]{8}\.js(?=["'])/g;
 
@@ -114,7 +117,7 @@ export class Installation {
 
   /** Replaces the files like `npm install`. Running processes keep their version until they restart. */
   install(build: Build): void {
-    const [clone, folders] = build === 'oldest' ? [oldestFolder, copiedOfOldest] : [repository, copied];
+    const [clone, folders] = build === 'previous' ? [previous.folder, copiedOfPrevious] : [repository, copied];
     const files = build === 'next' ? patchBundles(readBundles(clone)) : readBundles(clone);
     files.set('commit', versions[build].split('+')[1]!);
     const dist = dirname(this.program);

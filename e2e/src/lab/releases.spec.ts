@@ -59,7 +59,7 @@ describe.each(records.map((record) => [basename(record), record]))('the record o
     const listNames = (list: readonly Migration[]) => list.map(({ name }) => name);
     const released = listNames(readJson<Migration[]>(record, 'migrations.json'));
     expect(listNames(migrations).slice(0, released.length)).toEqual(released);
-    // The statements of 0.3.0 also converted older databases, so they have changed. oldest-release.spec.ts compares their result.
+    // The statements of 0.3.0 also converted older databases, so they have changed. old-jobs.spec.ts compares their result.
     if (basename(record) !== '0.3.0') expectFrozen(record, migrations);
   });
 

@@ -1,13 +1,8 @@
-import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import type { Gate } from '../support/gate.js';
-import { oldestFolder } from './oldest-release.js';
 
 /* The files of the user in rolling-upgrade.spec.ts. */
 
 export const itemsPerStep = 8;
-
-const quoteOldest = (path: string): string => JSON.stringify(pathToFileURL(join(oldestFolder, path)).href);
 
 /** Each gate holds the items of one step. */
 export const createJob = (gates: readonly Gate[]): string => `import os, time
@@ -18,46 +13,46 @@ def map(item):
 `;
 
 /**
- * A program with the client of 0.3.0. Four callers square numbers until the gate opens, and one further call waits for the gate in its worker.
- * A failed call ends the program. The packer of the client defines DAS_POOL_WORKER in the same way.
+ * A program for the client of the previous release. Two callers square numbers with calls, and two with jobs, until the gate opens. One
+ * further call waits for the gate in its worker. A failure ends the program.
  */
 export const createOldProgram = ({ file, folder }: Gate): string => `
 import { existsSync } from 'node:fs';
-import { bundlePoolWorker } from ${quoteOldest('tools/package/bundle-pool-worker.mjs')};
-import { connect } from ${quoteOldest('sdk/typescript/dist/index.js')};
+import { connect } from '@das-node/client';
 
-globalThis.DAS_POOL_WORKER = await bundlePoolWorker(${JSON.stringify(oldestFolder)});
 const das = await connect({ sandbox: true });
 const module = new URL('./squares.mjs', import.meta.url);
-const held = das.pool(module, { read: [${JSON.stringify(folder)}] }).run('waitFor', ${JSON.stringify(file)});
-const pool = das.pool(module, { concurrency: 4 });
+const held = das.pool(module, { env: [], read: [${JSON.stringify(folder)}] }).run('waitFor', ${JSON.stringify(file)});
+const pool = das.pool(module, { env: [], concurrency: 4 });
 let next = 0;
-async function call() {
+const runCall = (number) => pool.run('square', number);
+const runJob = async (number) => (await Array.fromAsync((await pool.submit('square', [number])).results()))[0];
+async function repeat(run) {
   while (existsSync(${JSON.stringify(file)})) {
     const number = next++;
-    console.log('square', number, await pool.run('square', number));
+    console.log('square', number, await run(number));
   }
 }
-await Promise.all([held, call(), call(), call(), call()]);
+await Promise.all([held, ...[runCall, runCall, runJob, runJob].map(repeat)]);
 console.log(await held, 'after', next, 'calls');
 await das.close();
 `;
 
-/** Uses what is new since 0.3.0, with the packed client of this version. */
+/** Uses what is new since the previous release, with the client of this version. */
 const newProgram = `
 import { connect } from '@das-node/client';
 
 const das = await connect({ sandbox: true });
 const pool = das.pool(new URL('./squares.mjs', import.meta.url), { env: [] });
 console.log(await pool.run('square', 3));
-const job = await pool.submit('square', [4, 5]);
+const job = await pool.submit('square', [4, 5], { tenant: 'acme', delayMs: 1 });
 const values = [];
 for await (const { index, value } of job.settled()) values[index] = value;
 console.log(values.join());
 await das.close();
 `;
 
-/** The npm package becomes a layer for this version, but not for 0.3.0. */
+/** The npm package becomes a layer. */
 export const projectFiles = {
   'new.mjs': newProgram,
   'node_modules/times/package.json': '{ "name": "times", "version": "1.0.0", "main": "index.js" }',

@@ -1,6 +1,6 @@
 // @tier release
-// @needs oldest-release
-// Four machines of the real 0.3.0 are upgraded as the guide says, while a job and a pool of 0.3.0 run. The supervisors, NATS and Postgres
+// @needs previous-release
+// Four machines of the previous release are upgraded as the guide says, while a job and a pool of that release run. The supervisors, NATS and Postgres
 // are never restarted. The tests are the steps of one story.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,7 +14,7 @@ import { Gate, allowGates, waitForHeldParts } from '../support/gate.js';
 import { lines, needsCluster, until, waitForEnd, writeFiles } from '../support/harness.js';
 import type { Command } from '../support/two-machines.js';
 import { Installation, versions } from './next-version.js';
-import { oldestDas } from './oldest-release.js';
+import { previous } from './old-releases.js';
 import { createJob, createOldProgram, itemsPerStep, projectFiles } from './rolling-programs.js';
 
 needs('tun', 'iproute', 'nftables');
@@ -25,13 +25,16 @@ const control = 'control';
 const late = 'late';
 /** In the order of the upgrade. */
 const hosts = [early, root, control, late];
-const installations = new Map(hosts.map((host) => [host, new Installation('oldest')]));
+const installations = new Map(hosts.map((host) => [host, new Installation('previous')]));
 const newDas = [process.execPath, new Installation().program];
 const folder = createTestFolder();
+const oldFolder = createTestFolder();
 const gates = hosts.map(() => new Gate());
 const poolGate = new Gate();
 const items = hosts.length * itemsPerStep;
 const stepMs = 300_000;
+/** With a rate, each node needs new requests to the store. */
+const newOptions = ['--set', 'tenant=acme', '--rate', '100/s'];
 let site: Site;
 let job: string;
 let oldProgram: Command;
@@ -48,9 +51,9 @@ async function submit(das: readonly string[], ...words: string[]): Promise<strin
   return /^j-\w+$/m.exec(printed)![0];
 }
 
-/** Runs a job of this version with an npm package. Returns the nodes that got a part. */
-async function runLayered(...options: string[]): Promise<string[]> {
-  const id = await submit(newDas, 'layered.mjs', '--range', '0:24', ...options);
+/** Runs a job with an npm package, and with options that are new in this version. Returns the nodes that got a part. */
+async function runNewJob(...options: string[]): Promise<string[]> {
+  const id = await submit(newDas, 'layered.mjs', '--range', '0:24', ...newOptions, ...options);
   expect(await waitForEnd(site.rest, id)).toMatchObject({
     state: 'succeeded',
     code: { bundle: { layer: expect.any(String) } },
@@ -95,14 +98,16 @@ const readLog = (host: string): string =>
 
 beforeAll(async () => {
   await new Project(folder).install();
-  await writeFiles(folder, { ...projectFiles, 'job.py': createJob(gates), 'old.mjs': createOldProgram(poolGate) });
+  await new Project(oldFolder).install(previous.folder);
+  await writeFiles(folder, { ...projectFiles, 'job.py': createJob(gates) });
+  await writeFiles(oldFolder, { ...projectFiles, 'old.mjs': createOldProgram(poolGate) });
   site = await Site.of([root, early, control, late], { ...allowGates, DAS_SLOTS: '4' });
   for (const [host, installation] of installations) site.installations.set(host, installation);
   await site.up();
   await Promise.all([site.join(early), site.join(late), site.joinAsControl(control)]);
   const reads = gates.flatMap((gate) => ['--read', gate.folder]);
-  job = await submit(oldestDas, 'job.py', '--range', `0:${items}`, '-j', '25%', ...reads);
-  oldProgram = site.start(root, asUser(process.execPath, 'old.mjs'));
+  job = await submit(previous.das, 'job.py', '--range', `0:${items}`, '-j', '25%', ...reads);
+  oldProgram = site.start(root, asUser('env', '-C', oldFolder, process.execPath, 'old.mjs'));
   await waitForCalls();
 }, 600_000);
 afterAll(() => site?.remove());
@@ -111,17 +116,17 @@ it('upgrades a worker before the first machine', () => upgrade(early), stepMs);
 
 it('upgrades the first machine, next to an old control node', () => upgrade(root), stepMs);
 
-it('refuses a new pool and a layer with the name of the old control node', async () => {
-  await expect(runAsUser(process.execPath, 'new.mjs')).rejects.toThrow(`too new for ${control} (${versions.oldest})`);
-  await expect(runLayered()).rejects.toThrow(`too new for ${control} (${versions.oldest})`);
+it('refuses a new pool and a new option with the name of the old control node', async () => {
+  await expect(runAsUser(process.execPath, 'new.mjs')).rejects.toThrow(`too new for ${control} (${versions.previous})`);
+  await expect(runNewJob()).rejects.toThrow(`too new for ${control} (${versions.previous})`);
 });
 
 it('upgrades the control node', () => upgrade(control), stepMs);
 
-it('keeps a new pool and a layer away from the old worker', async () => {
+it('keeps a new pool and a new option away from the old worker', async () => {
   expect(await runAsUser(process.execPath, 'new.mjs')).toBe('9\n16,25\n');
-  expect(await runLayered()).not.toContain(late);
-  await expect(runLayered('--node', late)).rejects.toThrow(`too new for ${late} (${versions.oldest})`);
+  expect(await runNewJob()).not.toContain(late);
+  await expect(runNewJob('--node', late)).rejects.toThrow(`too new for ${late} (${versions.previous})`);
 });
 
 it('upgrades a worker after the first machine', () => upgrade(late), stepMs);
@@ -129,7 +134,7 @@ it('upgrades a worker after the first machine', () => upgrade(late), stepMs);
 it('has given the old job and the old pool the results of a serial loop', async () => {
   poolGate.open();
 
-  expect(await runAsUser(...oldestDas, 'results', job, '--follow')).toContain(lines(items, (item) => item * 2));
+  expect(await runAsUser(...previous.das, 'results', job, '--follow')).toContain(lines(items, (item) => item * 2));
   expect(await oldProgram.ended).toBe(0);
   const calls = Number(/^opened after (\d+) calls$/m.exec(oldProgram.out())![1]);
   const expected = Array.from({ length: calls }, (_, number) => [number, number * number]);
@@ -137,33 +142,20 @@ it('has given the old job and the old pool the results of a serial loop', async 
 });
 
 describe('the upgraded cluster', () => {
-  it('runs a new pool, its job, and a layer on each worker', async () => {
+  it('runs a new pool, its job, and a new option on each worker', async () => {
     expect(await runAsUser(process.execPath, 'new.mjs')).toBe('9\n16,25\n');
-    for (const host of [early, late]) expect(await runLayered('--node', host)).toEqual([host]);
+    for (const host of [early, late]) expect(await runNewJob('--node', host)).toEqual([host]);
   });
 
-  it('has consumer groups, also through the control node, which needs new permissions of NATS', async () => {
+  it('lists the jobs that a group has set aside, also through the control node, which needs new permissions of NATS', async () => {
     const rest = site.connect((await site.rest.nodes()).find(({ name }) => name === control)!.restUrl!);
-    const group = { group: 'g', filter: null };
+    await rest.call(api.createConsumerGroup, { group: 'g', filter: null });
 
-    expect(await rest.call(api.createConsumerGroup, { ...group, begin: 'oldest' })).toMatchObject({ isNew: true });
-    expect(await rest.call(api.acquireGroupLease, { ...group, token: 'holder-1' })).toHaveProperty('lease');
-  });
-
-  it('aborts an item on the worker whose subscription the old NATS has rejected', async () => {
-    using gate = new Gate();
-    const { id } = await site.rest.submit({
-      ...gate.createJob(),
-      input: { range: [0, 1] },
-      placement: { name: [early] },
-    });
-    await waitForHeldParts(site.rest, id, early);
-
-    expect(await site.rest.call(api.abortItems, { job: id, items: [0] })).toEqual({ silent: [] });
+    expect(await rest.call(api.listSetAsideJobs, {})).toMatchObject({ jobs: [] });
   });
 
   it('is healthy for both versions of das, and has logged no invalid message and no missing service', async () => {
-    for (const das of [newDas, oldestDas]) expect(await runAsUser(...das, 'status')).not.toMatch(/^fault /m);
+    for (const das of [newDas, previous.das]) expect(await runAsUser(...das, 'status')).not.toMatch(/^fault /m);
     expect(await site.rest.call(api.listMissingServices, {})).toMatchObject({ missing: [] });
     expect((await site.rest.call(api.listAlerts, {})).alerts.map(({ code }) => code)).not.toContain('SERVICE_MISSING');
     for (const host of hosts) expect(readLog(host).match(/.*(invalid|is missing, so).*/gi)).toBeNull();
