@@ -1,44 +1,59 @@
-// Runs two replicas of a NestJS application on a cluster of two nodes, with a short retention, pauses, deployments and killed services.
-// `node bench/soak.mjs [--cycles 10]` takes three minutes for each cycle. With the default, it writes bench/results/soak.json. It fails if
-// a result is wrong or missing, or if a resource or a latency still grows in the last third of the run.
+// Runs two replicas of a NestJS application on three nodes, with mails, webhooks, delays, tenants, imports, deployments and killed nodes.
+// `node bench/soak.mjs [--cycles 15]` takes four minutes for each cycle. With the default, it writes bench/results/soak.json. It fails if a
+// result is wrong, if an effect is missing, early or repeated without a report, or if a resource still grows in the last third of the run.
+import { once } from 'node:events';
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout } from 'node:timers/promises';
-import { serviceNames } from '../libs/foundation/contracts/dist/index.js';
-import { median, withCluster, withFolder } from './lib/cluster.mjs';
+import { api } from '../libs/foundation/contracts/dist/index.js';
+import { createClient, median, withCluster, withFolder } from './lib/cluster.mjs';
+import { EffectCounter } from './lib/effect-counter.mjs';
 import { prepareFolder } from './lib/node-peers.mjs';
 import { start } from './lib/processes.mjs';
 import { getResultPath, readOptions, writeReport } from './lib/report.mjs';
 import { measureResources } from './lib/resource-use.mjs';
 
-const fullCycles = 10;
+const fullCycles = 15;
 const { cycles } = readOptions({ cycles: fullCycles });
 const packages = ['@nestjs/core@12', '@nestjs/common@12', 'reflect-metadata@0.2', 'rxjs@7'];
 /** A figure has levelled off if the last third of the run exceeds the middle third by less than this share, or by less than 2 units. */
 const growthMax = 0.15;
+/** The time in which an import must begin, and in which the last jobs must end (ms). */
+const patienceMs = 180_000;
 
-/** The events of both replicas. */
-const seen = {
-  submitted: new Set(),
-  checked: new Set(),
-  jobsByKey: new Map(),
-  errors: [],
-  calls: 0,
-  callMs: [],
-  jobMs: [],
-};
+using counter = new EffectCounter();
+/** The events of both replicas. The jobs are stored by their keys. */
+const seen = { submitted: new Map(), ended: new Map(), errors: [], calls: 0, handledTwice: 0 };
 
-function record({ submitted, checked, key, jobMs, callMs, error }) {
-  if (submitted) seen.submitted.add(submitted);
+/** The retention soon deletes a job, so its repeats are read at once. */
+async function record(rest, { submitted, ended, key, notBefore, items, hasRepeats, called, error }) {
   if (error) seen.errors.push(error);
-  if (callMs) seen.callMs.push(callMs);
-  if (callMs) seen.calls += 1;
-  if (!checked) return;
-  if ((seen.jobsByKey.get(key) ?? checked) !== checked) seen.errors.push(`the key ${key} has two jobs`);
-  seen.jobsByKey.set(key, checked);
-  seen.checked.add(checked);
-  seen.jobMs.push(jobMs);
+  if (called) seen.calls += 1;
+  if (submitted) seen.submitted.set(key, { id: submitted, notBefore });
+  if (!ended) return;
+  if (seen.ended.has(key)) seen.handledTwice += 1;
+  const lines = hasRepeats ? await (await rest.open(api.listRepeats, { job: ended })).text() : '';
+  const reported = new Set(lines.match(/.+/g)?.map((line) => JSON.parse(line).item));
+  seen.ended.set(key, { id: ended, items, reported });
+}
+
+/** Compares the counter with the reports of the jobs, and adds each difference to the errors. */
+function compareEffects() {
+  const totals = { items: 0, reportedItems: 0, repeatedItems: 0 };
+  for (const [key, { id, notBefore }] of seen.submitted) {
+    const { id: endedId, items = 0, reported = new Set() } = seen.ended.get(key) ?? {};
+    const { firstAt = Infinity, counts = [] } = counter.jobs.get(key) ?? {};
+    const indexes = Array.from({ length: items }, (_, index) => index);
+    const wrong = indexes.filter((index) => counts[index] !== 1 && !(counts[index] > 1 && reported.has(index)));
+    if (endedId !== id) seen.errors.push(`${id} has not reached the handler`);
+    if (firstAt < notBefore) seen.errors.push(`${id} has started ${notBefore - firstAt} ms early`);
+    if (wrong.length > 0) seen.errors.push(`${id}: item ${wrong[0]} had ${counts[wrong[0]] ?? 0} effects`);
+    totals.items += items;
+    totals.reportedItems += reported.size;
+    totals.repeatedItems += counts.filter((count) => count > 1).length;
+  }
+  return totals;
 }
 
 /** Starts a replica in a folder of its own, with this version of the code. */
@@ -48,34 +63,33 @@ function startReplica(place, name, version) {
   const work = join(folder, 'work.mjs');
   writeFileSync(work, readFileSync(work, 'utf8').replace('version = 0', `version = ${version}`));
   const replica = start(['node', 'app.mjs'], { ...place, cwd: folder });
-  createInterface(replica.child.stdout).on('line', (line) => record(JSON.parse(line)));
-  replica.ended.catch((error) => seen.errors.push(error.message));
+  const fail = (error) => seen.errors.push(error.message);
+  createInterface(replica.child.stdout).on('line', (line) => void record(place.rest, JSON.parse(line)).catch(fail));
+  replica.ended.catch(fail);
   return { ...replica, send: (line) => replica.child.stdin.write(`${line}\n`) };
 }
 
-const readPid = ({ home }, node, service) => Number(readFileSync(join(home, 'pids', `${node}-${service}.pid`), 'utf8'));
-
-/** Works for 140 s, with three killed services and a deployment, and rests for 40 s. The first node and the first replica never restart. */
+/** Kills a node during an import, starts it again, deploys new code, and rests. The node `survivor` and the first replica never restart. */
 async function runCycle(cluster, place, replicas, cycle) {
   const wait = (seconds) => setTimeout(seconds * 1_000, undefined, { signal: place.signal });
-  const kill = (turn) =>
-    process.kill(readPid(cluster, 'node-2', serviceNames[(3 * cycle + turn) % serviceNames.length]), 'SIGKILL');
+  const victim = place.victims[cycle % place.victims.length];
   for (const replica of replicas) replica.send('work');
-  for (const turn of [0, 1, 2]) await wait(25).then(() => kill(turn));
-  await wait(25);
+  await wait(40);
+  replicas[0].send('import');
+  await once(counter, 'import', { signal: AbortSignal.timeout(patienceMs) });
+  await wait(3);
+  await victim.kill('SIGKILL');
+  await wait(40);
+  await victim.restart();
+  await wait(40);
   const old = replicas[1];
   replicas[1] = startReplica(place, 'second', cycle + 1);
   replicas[1].send('work');
-  await Promise.all([old.stop(), wait(40)]);
-  const watched = serviceNames.map((service) => [service, readPid(cluster, 'node-1', service)]);
-  const resources = await measureResources(cluster, {
-    ...Object.fromEntries(watched),
-    application: replicas[0].child.pid,
-  });
+  await Promise.all([old.stop(), wait(75)]);
+  const resources = await measureResources(cluster, { node: place.survivor.pid, application: replicas[0].child.pid });
   for (const replica of replicas) replica.send('rest');
   await wait(40);
-  const [callMs, jobMs] = [seen.callMs, seen.jobMs].map((times) => Math.round(median(times.splice(0))));
-  return { ...resources, figures: { ...resources.figures, 'median call (ms)': callMs, 'median job (ms)': jobMs } };
+  return resources;
 }
 
 /** Compares the medians of the last and the middle third. In the first third, caches fill and the retention has not begun. */
@@ -96,18 +110,21 @@ function listGrowing(samples) {
   });
 }
 
-async function runCycles(cluster, folder) {
-  const place = { ...folder, env: { ...folder.env, DAS_URL: cluster.urls.join(), DAS_TOKEN: cluster.token } };
+async function runCycles(cluster, folder, leader) {
+  const survivor = cluster.nodes.find(({ name }) => name !== leader);
+  const victims = [cluster.getNode(leader), cluster.nodes.findLast(({ name }) => name !== leader)];
+  const rest = createClient({ token: cluster.token, urls: [survivor.rest] }, undefined);
+  const variables = { DAS_URL: cluster.urls.join(), DAS_TOKEN: cluster.token, COUNTER_URL: await counter.listen() };
+  const place = { ...folder, env: { ...folder.env, ...variables }, rest, survivor, victims };
   const replicas = [startReplica(place, 'first', 0), startReplica(place, 'second', 0)];
   const samples = [];
   try {
     for (let cycle = 0; cycle < cycles; cycle++) {
       samples.push(await runCycle(cluster, place, replicas, cycle));
-      console.log(
-        `cycle ${cycle + 1}: ${seen.checked.size} jobs, ${seen.errors.length} errors`,
-        samples.at(-1).figures,
-      );
+      const progress = `${seen.ended.size} of ${seen.submitted.size} jobs, ${seen.errors.length} errors`;
+      console.log(`cycle ${cycle + 1}: ${progress}`, JSON.stringify(samples.at(-1).figures), seen.errors.at(-1) ?? '');
     }
+    for (let ms = 0; ms < patienceMs && seen.ended.size < seen.submitted.size; ms += 1_000) await setTimeout(1_000);
     return samples;
   } finally {
     await Promise.all(replicas.map((replica) => replica.stop()));
@@ -116,14 +133,22 @@ async function runCycles(cluster, folder) {
 
 const samples = await withFolder(async (cwd, signal) => {
   const env = await prepareFolder('soak', packages, { cwd, signal });
-  const settings = { DAS_INITIAL_CONFIG: 'sandbox=on job-retention=2m' };
-  return withCluster({ nodes: 2, slots: 2, split: true, env: settings }, (_, cluster) =>
-    runCycles(cluster, { cwd, signal, env }),
-  );
+  const settings = { DAS_INITIAL_CONFIG: 'sandbox=on job-retention=5m' };
+  return withCluster({ nodes: 3, slots: 2, env: settings }, async (first, cluster) => {
+    await first.measureJob({ code: { text: 'def main(params): pass' } });
+    return runCycles(cluster, { cwd, signal, env }, (await first.call(api.getLeader, {})).leader);
+  });
 });
-const unchecked = [...seen.submitted].filter((id) => !seen.checked.has(id));
+const { calls, handledTwice, errors } = seen;
 const growing = listGrowing(samples);
-const outcome = { jobs: seen.checked.size, calls: seen.calls, unchecked, errors: seen.errors.slice(0, 100), growing };
+const outcome = {
+  jobs: seen.ended.size,
+  calls,
+  ...compareEffects(),
+  handledTwice,
+  errors: errors.slice(0, 100),
+  growing,
+};
 console.log(outcome, samples.at(-1).tables);
 if (cycles === fullCycles) await writeReport(getResultPath('soak.json'), { ...outcome, samples });
-if (unchecked.length + seen.errors.length + growing.length > 0) process.exitCode = 1;
+if (errors.length + growing.length > 0) process.exitCode = 1;

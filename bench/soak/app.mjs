@@ -1,79 +1,85 @@
-// One replica of a NestJS application. It submits small jobs, calls its provider, and checks each result against a serial loop. It prints
-// a line of JSON for each event. The lines `work` and `rest` on its input start and stop the load, and SIGTERM stops it, as in a deployment.
+// One replica of a NestJS application. It submits mails and webhooks, calls its provider, and checks each result. It prints a line of JSON
+// for each event. The lines `work` and `rest` on its input start and stop the load, and `import` submits a large import. SIGTERM stops it,
+// as in a deployment.
 import 'reflect-metadata';
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { createInterface } from 'node:readline';
-import { JobError } from '@das-node/client';
 import { DasModule, InjectJobs, InjectRemote, OnJobEnded } from '@das-node/client/nest';
 import { Injectable, Module } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
-import { Rows, WorkerModule, computeDigest, version } from './work.mjs';
+import { Work, WorkerModule, version } from './work.mjs';
 
-const jobEveryMs = 500;
-const callEveryMs = 100;
+const requestEveryMs = 500;
+const tenants = 20;
+const reminderDelayMs = 30_000;
+const importRows = 100_000;
 /** Limits the load during an outage, as the connections of a web server would. */
 const pendingMax = 200;
 
 const report = (event) => console.log(JSON.stringify(event));
-const listRows = ({ key, count, hasBadRow }) =>
-  Array.from({ length: count }, (_, index) => `${key}/${hasBadRow && index === 0 ? 'bad' : index}`);
+
+async function* readRows(key) {
+  for (let index = 0; index < importRows; index++) yield { key, index };
+}
 
 class Shop {
-  #jobCount = 0;
+  #webhooks = 0;
 
-  constructor(jobs, rows) {
+  constructor(jobs, work) {
     this.jobs = jobs;
-    this.rows = rows;
+    this.work = work;
   }
 
-  async submitJob() {
-    const number = (this.#jobCount += 1);
-    const key = randomUUID();
-    const metadata = { key, count: 1 + (number % 20), hasBadRow: number % 25 === 0, version, at: Date.now() };
-    const { id } = await this.jobs.submit('save', listRows(metadata), {
-      name: 'import',
-      idempotencyKey: key,
-      metadata,
-    });
-    report({ submitted: id });
+  sendMail() {
+    return this.#submit('sendMail', (key) => [{ key }], {});
+  }
+
+  sendWebhook() {
+    const number = (this.#webhooks += 1);
+    const limits = { tenant: `tenant-${number % tenants}`, perTenant: { concurrency: 1, rate: '5/s' } };
+    const delay = number % 7 === 0 && { delayMs: reminderDelayMs };
+    return this.#submit('sendWebhook', (key) => [{ key }], { ...limits, ...delay });
+  }
+
+  importRows() {
+    return this.#submit('saveRows', readRows, { batchSize: 500, concurrency: 3 });
   }
 
   async call() {
-    const row = randomUUID();
-    const from = performance.now();
-    assert.equal(await this.rows.save(row), computeDigest(row, version));
-    report({ callMs: performance.now() - from });
+    const key = randomUUID();
+    assert.equal(await this.work.describe(key), `${key} in version ${version}`);
+    report({ called: key });
   }
 
   /** The job may come from the other replica, or from an earlier version. */
-  async checkJob({ id, state, items, metadata }) {
-    const good = listRows(metadata).filter((row) => !row.endsWith('/bad'));
-    const results = [];
-    const job = await this.jobs.get('save', id);
-    try {
-      for await (const { index, value } of job.settled()) results[index] = value;
-    } catch (error) {
-      // A failed job throws after its last outcome.
-      if (!(error instanceof JobError)) throw error;
-    }
-    const expected = [
-      metadata.hasBadRow ? 'failed' : 'succeeded',
-      good.length,
-      good.map((row) => computeDigest(row, metadata.version)),
-    ];
-    const isRight = JSON.stringify([state, items.committed, results.filter(Boolean)]) === JSON.stringify(expected);
-    report(isRight ? { checked: id, key: metadata.key, jobMs: Date.now() - metadata.at } : { error: `${id} is wrong` });
+  async checkJob({ id, state, metadata: { method, key, version } }) {
+    const job = await this.jobs.get(method, id);
+    const { items, repeated } = await job.status();
+    const isImport = method === 'saveRows';
+    const outcome =
+      state === 'succeeded' && (isImport ? items.committed : (await Array.fromAsync(job.results())).join());
+    if (outcome !== (isImport ? importRows : `${key} in version ${version}`)) report({ error: `${id} is wrong` });
+    report({ ended: id, key, items: items.total, hasRepeats: repeated !== undefined });
+  }
+
+  async #submit(method, listItems, options) {
+    const key = randomUUID();
+    const notBefore = Date.now() + (options.delayMs ?? 0);
+    const named = { name: 'shop', idempotencyKey: key, metadata: { method, key, version } };
+    const { id } = await this.jobs.submit(method, listItems(key), { ...named, ...options });
+    report({ submitted: id, key, notBefore });
   }
 }
-InjectJobs(Rows)(Shop, undefined, 0);
-InjectRemote(Rows)(Shop, undefined, 1);
+InjectJobs(Work)(Shop, undefined, 0);
+InjectRemote(Work)(Shop, undefined, 1);
 const handler = Object.getOwnPropertyDescriptor(Shop.prototype, 'checkJob');
-OnJobEnded({ group: 'checker', name: 'import' })(Shop.prototype, 'checkJob', handler);
+OnJobEnded({ group: 'checker', name: 'shop' })(Shop.prototype, 'checkJob', handler);
 Injectable()(Shop);
 
 const file = new URL('./work.mjs', import.meta.url);
-const pool = DasModule.registerPool({ file, module: WorkerModule, providers: [Rows], sandbox: true, env: [] });
+const options = { sandbox: true, network: true, env: ['COUNTER_URL'], itemsPerSlot: 20 };
+const pool = DasModule.registerPool({ file, module: WorkerModule, providers: [Work], ...options });
 class AppModule {}
 Module({ imports: [DasModule.forRoot({ autoStart: false }), pool], providers: [Shop] })(AppModule);
 
@@ -82,16 +88,18 @@ const shop = app.get(Shop);
 const pending = new Set();
 let isWorking = false;
 
-function begin(request) {
+function begin(method) {
   if (!isWorking || pending.size >= pendingMax) return;
-  const done = request().catch((error) => report({ error: String(error) }));
+  const done = shop[method]().catch((error) => report({ error: `${method}: ${error}` }));
   pending.add(done);
   void done.then(() => pending.delete(done));
 }
 
-setInterval(() => begin(() => shop.submitJob()), jobEveryMs);
-setInterval(() => begin(() => shop.call()), callEveryMs);
-createInterface(process.stdin).on('line', (line) => (isWorking = line === 'work'));
+for (const method of ['sendMail', 'sendWebhook', 'call']) setInterval(begin, requestEveryMs, method);
+createInterface(process.stdin).on('line', (line) => {
+  if (line === 'import') begin('importRows');
+  else isWorking = line === 'work';
+});
 process.once('SIGTERM', async () => {
   isWorking = false;
   await Promise.all(pending);

@@ -1,20 +1,38 @@
 // The worker module of the application. Each deployment changes `version`, so a result shows which code has computed it.
 import 'reflect-metadata';
-import { createHash } from 'node:crypto';
-import { Fail } from '@das-node/client';
+import { Retry } from '@das-node/client';
 import { Injectable, Module } from '@nestjs/common';
 
 export const version = 0;
 
-export const computeDigest = (row, codeVersion) => createHash('sha256').update(`${codeVersion} ${row}`).digest('hex');
+/** Tells the counter outside of the cluster that these items of a job have had their effect. */
+async function causeEffects(kind, key, indexes) {
+  const body = JSON.stringify({ kind, key, indexes });
+  const response = await fetch(process.env.COUNTER_URL, { method: 'POST', body });
+  await response.arrayBuffer();
+  if (response.status === 429) throw new Retry('the tenant asks for a pause', { after: 2, pause: true });
+  return `${key} in version ${version}`;
+}
 
-export class Rows {
-  save(row) {
-    if (row.endsWith('/bad')) throw new Fail(`${row} is invalid`);
-    return computeDigest(row, version);
+export class Work {
+  sendMail({ key }) {
+    return causeEffects('mail', key, [0]);
+  }
+
+  sendWebhook({ key }) {
+    return causeEffects('webhook', key, [0]);
+  }
+
+  async saveRows(rows) {
+    const indexes = rows.map(({ index }) => index);
+    await causeEffects('import', rows[0].key, indexes);
+  }
+
+  describe(key) {
+    return `${key} in version ${version}`;
   }
 }
-Injectable()(Rows);
+Injectable()(Work);
 
 export class WorkerModule {}
-Module({ providers: [Rows] })(WorkerModule);
+Module({ providers: [Work] })(WorkerModule);
