@@ -55,7 +55,6 @@ find_image() { sed -n "s|^ *image: \($1:.*\)|\1|p" docker-compose.yml; }
 
 import_stand_ins() {
   for name in node servers; do tar -c -C "$1/$name" . | docker import - "stand-in-$name"; done
-  tag_image "$(awk '$1 == "FROM" { print $2; exit }' infra/Dockerfile)" stand-in-node 'CMD ["node"]'
   tag_image "$(find_image nats)" stand-in-servers 'ENTRYPOINT ["/usr/sbin/nats-server"]'
   tag_image "$(find_image postgres)" stand-in-servers 'ENTRYPOINT ["start-postgres.sh"]\nSTOPSIGNAL SIGINT'
   tag_image "$(find_image jaegertracing/jaeger)" stand-in-servers 'CMD ["jaeger-all-in-one", "--collector.zipkin.host-port=:9411"]'
@@ -81,6 +80,8 @@ case $action in
     start_engine --bridge=none --iptables=false --ip-forward=false --ip-masq=false
     cd "$2"
     docker image inspect stand-in-servers >/dev/null 2>&1 || import_stand_ins "$1"
+    # An earlier release names another image of Node.js.
+    tag_image "$(awk '$1 == "FROM" { print $2; exit }' infra/Dockerfile)" stand-in-node 'CMD ["node"]'
     import_prometheus
     docker build --network host --file infra/Dockerfile --tag das-node .
     for context in "${@:3}"; do

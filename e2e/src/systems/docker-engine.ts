@@ -29,13 +29,16 @@ export class DockerEngine {
   readonly #engineFolder = process.env['DAS_TEST_DOCKER_FOLDER'] ?? join(this.#folder, 'engine');
   /** The home of the user who runs the commands. */
   readonly home = this.#folder;
-  /** A repository with one commit of the working tree, in which all commands run. */
+  /** A repository whose last commit is the working tree, in which all commands run. */
   readonly clone = join(this.#folder, 'clone');
   readonly #env = { PATH: process.env['PATH'], HOME: this.#folder, DAS_TEST_RUN: process.env['DAS_TEST_RUN'] };
   #server: { child: ChildProcess; exited: Promise<unknown> } | undefined;
 
-  /** @param contexts Further folders with a Dockerfile. A test can build them too, because their steps are then in the cache. */
-  constructor(private readonly contexts: readonly string[] = []) {
+  /**
+   * `contexts` are further folders with a Dockerfile, and `parent` is a commit that the clone gets before the working tree. A test can
+   * build both, because their steps are then in the cache.
+   */
+  constructor(private readonly more: { readonly contexts?: readonly string[]; readonly parent?: string } = {}) {
     needs('mount', 'docker', 'compose', 'iptables', 'iproute', 'stand-in-images', 'git', 'curl');
     beforeAll(() => this.#start(), buildMsMax);
     afterAll(async () => {
@@ -57,19 +60,31 @@ export class DockerEngine {
 
   async #start(): Promise<void> {
     mkdirSync(this.clone);
-    const copy = 'git ls-files -z --cached --others --exclude-standard | tar -c --null -T - --ignore-failed-read';
-    const standIns = process.env['DAS_TEST_STAND_INS']!;
-    for (const words of [
-      ['sh', '-c', `${copy} | tar -x -C "$0"`, this.clone],
-      ['sh', '-ec', commitAll, this.clone],
-      [script, 'build', this.#engineFolder, standIns, this.clone, ...this.contexts],
-    ])
-      readOutput(words.join(' '), await startProcess(words, repository, this.#env).ended);
+    if (this.more.parent !== undefined) await this.#build(`git archive ${this.more.parent}`);
+    await this.#build('git ls-files -z --cached --others --exclude-standard | tar -c --null -T - --ignore-failed-read');
     const child = spawn(script, ['serve', this.#engineFolder], { env: this.#env, stdio: ['pipe', 'pipe', 'inherit'] });
     const exited = once(child, 'exit');
     this.#server = { child, exited };
     const isReady = await Promise.race([once(child.stdout, 'data').then(() => true), exited.then(() => false)]);
     if (!isReady) throw new Error('the Docker engine did not start');
+  }
+
+  /** Commits the files of the archive that a command prints, and builds their images. */
+  async #build(archive: string): Promise<void> {
+    for (const words of [
+      ['find', this.clone, '-mindepth', '1', '-maxdepth', '1', '!', '-name', '.git', '-exec', 'rm', '-r', '{}', '+'],
+      ['sh', '-c', `${archive} | tar -x -C "$0"`, this.clone],
+      ['sh', '-ec', commitAll, this.clone],
+      [
+        script,
+        'build',
+        this.#engineFolder,
+        process.env['DAS_TEST_STAND_INS']!,
+        this.clone,
+        ...(this.more.contexts ?? []),
+      ],
+    ])
+      readOutput(words.join(' '), await startProcess(words, repository, this.#env).ended);
   }
 }
 

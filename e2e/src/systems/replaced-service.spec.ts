@@ -5,7 +5,7 @@ import { listBlocks, readPage } from '../pages/page.js';
 import { until, writeFiles } from '../support/harness.js';
 import { DockerEngine } from './docker-engine.js';
 
-const engine = new DockerEngine(['examples/go-telemetry']);
+const engine = new DockerEngine({ contexts: ['examples/go-telemetry'] });
 const longMs = 600_000;
 
 function readBlocks(section: string, language: string): string[] {
