@@ -5,7 +5,7 @@ import { Injectable, Module } from '@nestjs/common';
 
 export const version = 0;
 
-/** Tells the counter outside of the cluster that these items of a job have had their effect. */
+/** Reports the effects of these items of a job to the counter outside of the cluster. */
 async function causeEffects(kind, key, indexes) {
   const body = JSON.stringify({ kind, key, indexes });
   const response = await fetch(process.env.COUNTER_URL, { method: 'POST', body });

@@ -16,7 +16,7 @@ export async function installChart(plane: ControlPlane, install: string): Promis
     { name: 'db', namespace, labels: { 'cnpg.io/cluster': 'das-db', app: 'das-db-rw' } },
     { name: 'keda', namespace: 'keda', labels: {} },
   ]);
-  await until('the worker is gone', async () => (await plane.ask('kubectl get pods')).includes('worker') === false);
+  await until('the worker is deleted', async () => !(await plane.ask('kubectl get pods')).includes('worker'));
   await provideDatabase(plane, await pods.refresh());
   // A process keeps the names that exist at its start.
   await until('the pods exist', async () => listKind(await pods.refresh(), 'Pod').length === 7);

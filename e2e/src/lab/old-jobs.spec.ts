@@ -101,7 +101,7 @@ describe.each([oldest, previous])('the interrupted jobs of $version', ({ version
     expect(readdirSync(join(folder, 'in'))).toEqual([]);
   });
 
-  it('in its home: the schema becomes that of a new home', async () => {
+  it('in its home: the schema becomes equal to a new one', async () => {
     await upgraded.run(['down']);
     const expected = await dumpSchema(fresh);
 

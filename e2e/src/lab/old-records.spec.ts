@@ -52,7 +52,7 @@ async function readJob(rest: Rest, id: string) {
   return { id, name, state, owner, items, createdAt, finishedAt, failure, texts };
 }
 
-/** Creates the homes for one release. `saveAndStop` ends the life of the old cluster. */
+/** Creates the homes for one release. `saveAndStop` stops the old cluster, and restores its backup into a second home. */
 function createHomes(das: readonly string[]) {
   const folder = createTestFolder();
   const backup = join(folder, 'backup.tar.gz');

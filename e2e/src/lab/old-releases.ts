@@ -19,7 +19,7 @@ function describeRelease({ version, commit }: Release) {
 
 /** A test with this release needs `oldest-release`. */
 export const oldest = describeRelease(releases[0]!);
-/** A test with this release needs `previous-release`. Only its nodes can run next to those of this version. */
+/** A test with this release needs `previous-release`. Only this release can share a cluster with this version. */
 export const previous = describeRelease(releases.at(-1)!);
 
 /** Runs a client of Postgres, such as `psql`, on the database of a stopped home. Returns its output. @throws Error if it fails. */

@@ -70,7 +70,7 @@ it(
 );
 
 it(
-  'NATS permits the new messages, also those of the worker',
+  'NATS permits the new messages, also for the worker',
   async () => {
     const worker = await das(`nodes | awk '/^worker-.* alive/ { print $1 }'`);
     const options = `--node ${worker} --set tenant=acme --rate 100/s --deadline 5m`;

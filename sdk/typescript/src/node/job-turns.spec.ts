@@ -55,7 +55,7 @@ it.each([{ state: 'running' as const }, undefined])('after %p, a job takes a fre
 });
 
 it.each([
-  ['an unknown job', () => Promise.resolve({ problem: {} })],
+  ['an unknown job', () => Promise.resolve<object>({ problem: {} })],
   ['a refused request', () => Promise.reject(new ProblemError({ status: 403 } as Problem))],
 ])('%s gets its error without waiting for a turn', async (_, reply) => {
   const { requests, streams } = await startWaits(turnsMax + 1, true);
@@ -68,7 +68,7 @@ it.each([
 it.each([
   ['a failed job', () => Promise.resolve({ state: 'failed' }), 'fulfilled'],
   ['a lost cluster', () => Promise.reject(new NoClusterError('no node responds')), 'rejected'],
-])('%s ends the wait without a stream', async (_, reply, status) => {
+])('%s needs no stream', async (_, reply, status) => {
   const { requests, streams, waits } = await startWaits(turnsMax + 1, true);
   requests[0]!.resolve(reply() as Promise<JobOutcome>);
 
