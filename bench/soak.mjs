@@ -24,14 +24,15 @@ const patienceMs = 180_000;
 
 using counter = new EffectCounter();
 /** The events of both replicas. The jobs are stored by their keys. */
-const seen = { submitted: new Map(), ended: new Map(), errors: [], calls: 0, handledTwice: 0 };
+const seen = { submitted: new Map(), ended: new Map(), errors: [], calls: 0, handledTwice: 0, lagMsMax: 0 };
 
 /** The retention soon deletes a job, so its repeats are read at once. */
-async function record(rest, { submitted, ended, key, notBefore, items, hasRepeats, called, error }) {
+async function record(rest, { submitted, ended, key, notBefore, items, hasRepeats, lagMs, called, error }) {
   if (error) seen.errors.push(error);
   if (called) seen.calls += 1;
   if (submitted) seen.submitted.set(key, { id: submitted, notBefore });
   if (!ended) return;
+  seen.lagMsMax = Math.max(seen.lagMsMax, lagMs);
   if (seen.ended.has(key)) seen.handledTwice += 1;
   const lines = hasRepeats ? await (await rest.open(api.listRepeats, { job: ended })).text() : '';
   const reported = new Set(lines.match(/.+/g)?.map((line) => JSON.parse(line).item));
@@ -121,7 +122,7 @@ async function runCycles(cluster, folder, leader) {
   try {
     for (let cycle = 0; cycle < cycles; cycle++) {
       samples.push(await runCycle(cluster, place, replicas, cycle));
-      const progress = `${seen.ended.size} of ${seen.submitted.size} jobs, ${seen.errors.length} errors`;
+      const progress = `${seen.ended.size} of ${seen.submitted.size} jobs within ${seen.lagMsMax} ms, ${seen.errors.length} errors`;
       console.log(`cycle ${cycle + 1}: ${progress}`, JSON.stringify(samples.at(-1).figures), seen.errors.at(-1) ?? '');
     }
     for (let ms = 0; ms < patienceMs && seen.ended.size < seen.submitted.size; ms += 1_000) await setTimeout(1_000);
@@ -139,13 +140,15 @@ const samples = await withFolder(async (cwd, signal) => {
     return runCycles(cluster, { cwd, signal, env }, (await first.call(api.getLeader, {})).leader);
   });
 });
-const { calls, handledTwice, errors } = seen;
-const growing = listGrowing(samples);
+const { calls, handledTwice, lagMsMax, errors } = seen;
+// Only their rotation limits the log files, which takes longer than this run.
+const growing = listGrowing(samples).filter((name) => !name.startsWith('log files'));
 const outcome = {
   jobs: seen.ended.size,
   calls,
   ...compareEffects(),
   handledTwice,
+  lagMsMax,
   errors: errors.slice(0, 100),
   growing,
 };

@@ -17,7 +17,18 @@ const importRows = 100_000;
 /** Limits the load during an outage, as the connections of a web server would. */
 const pendingMax = 200;
 
+const pending = new Set();
+let isWorking = false;
+let isStopping = false;
+
 const report = (event) => console.log(JSON.stringify(event));
+
+/** Reports a failure of the work, and lets the shutdown wait for it. */
+function track(name, work) {
+  const done = work.catch((error) => report({ error: `${name}: ${error}` })).finally(() => pending.delete(done));
+  pending.add(done);
+  return done;
+}
 
 async function* readRows(key) {
   for (let index = 0; index < importRows; index++) yield { key, index };
@@ -52,15 +63,21 @@ class Shop {
     report({ called: key });
   }
 
+  /** A group handles one job at a time. If it waited for each check, it would fall behind the retention on a busy machine. */
+  async checkJob(view) {
+    const checked = track(view.id, this.#check(view));
+    if (isStopping) await checked;
+  }
+
   /** The job may come from the other replica, or from an earlier version. */
-  async checkJob({ id, state, metadata: { method, key, version } }) {
+  async #check({ id, state, items, repeated, finishedAt, metadata: { method, key, version } }) {
     const job = await this.jobs.get(method, id);
-    const { items, repeated } = await job.status();
     const isImport = method === 'saveRows';
     const outcome =
       state === 'succeeded' && (isImport ? items.committed : (await Array.fromAsync(job.results())).join());
     if (outcome !== (isImport ? importRows : `${key} in version ${version}`)) report({ error: `${id} is wrong` });
-    report({ ended: id, key, items: items.total, hasRepeats: repeated !== undefined });
+    const lagMs = Date.now() - Date.parse(finishedAt);
+    report({ ended: id, key, items: items.total, hasRepeats: repeated !== undefined, lagMs });
   }
 
   async #submit(method, listItems, options) {
@@ -85,14 +102,9 @@ Module({ imports: [DasModule.forRoot({ autoStart: false }), pool], providers: [S
 
 const app = await NestFactory.createApplicationContext(AppModule, { logger: false });
 const shop = app.get(Shop);
-const pending = new Set();
-let isWorking = false;
 
 function begin(method) {
-  if (!isWorking || pending.size >= pendingMax) return;
-  const done = shop[method]().catch((error) => report({ error: `${method}: ${error}` }));
-  pending.add(done);
-  void done.then(() => pending.delete(done));
+  if (isWorking && pending.size < pendingMax) void track(method, shop[method]());
 }
 
 for (const method of ['sendMail', 'sendWebhook', 'call']) setInterval(begin, requestEveryMs, method);
@@ -102,6 +114,7 @@ createInterface(process.stdin).on('line', (line) => {
 });
 process.once('SIGTERM', async () => {
   isWorking = false;
+  isStopping = true;
   await Promise.all(pending);
   await app.close();
   process.exit();
