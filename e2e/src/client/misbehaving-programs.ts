@@ -1,4 +1,4 @@
-/* Modules that misbehave, and a program that gives the same calls to a pool and to Piscina. pool-misbehaviour.spec.ts runs them. */
+/* Modules that misbehave, and a program that gives the same calls to a pool and to Piscina. */
 
 /** Each call prints its label when it starts, so that the test can count its runs. */
 const work = `
@@ -40,10 +40,9 @@ if (!existsSync(mark)) {
 }`;
 
 const compare = `
-import { connect } from '@das-node/client';
-import { Piscina } from 'piscina';
 const [product, ...names] = process.argv.slice(2);
-const das = await connect({ onWarning: () => {} });
+const { connect, Piscina } = await import(product === 'piscina' ? 'piscina' : '@das-node/client');
+const das = await connect?.({ onWarning: () => {} });
 // Piscina does not always keep the program alive while a call waits.
 setInterval(() => {}, 1000);
 const starts = new Map();
@@ -135,7 +134,7 @@ const cases = {
 };
 const results = {};
 for (const name of names) results[name] = await cases[name]();
-await das.close();
+await das?.close();
 write(JSON.stringify(results) + '\\n', () => process.exit(0));`;
 
 /** One worker runs several calls at once. The first one hangs, and the second one ends only long after the abort. */

@@ -5,60 +5,28 @@ import { createTestFolder } from '@das/testing/folder';
 import { addDasToPath } from '../support/das-on-path.js';
 import { clusterForTests, repository, shared, until, userHome, writeFiles } from '../support/harness.js';
 import { misbehavingProject } from './misbehaving-programs.js';
+import { inPool, listRepeated, readValue } from './misbehaving-outcomes.js';
 import { Project } from './project.js';
 
 const running = clusterForTests(shared.twoNodes);
 const project = new Project(createTestFolder());
 const getEnv = () => ({ ...userHome, DAS_HOME: running.home, PATH: addDasToPath(project.folder) });
-const readValue = (stdout: string): unknown => JSON.parse(/^["[{].*/m.exec(stdout)?.[0] ?? '');
-/** Returns the labels of the calls that have started more than once. */
-const listRepeated = (stdout: string): string[] =>
-  (stdout.match(/^run .*/gm) ?? []).filter((label, index, all) => all.indexOf(label) !== index);
 
 beforeAll(async () => {
   await project.install();
   await writeFiles(project.folder, misbehavingProject);
-  project.link('piscina');
 });
 
-/** Most cases have the outcome of the call that meets the problem, and the outcome of a later call. */
-const inPool = {
-  rejection: ['same worker', 'new worker'],
-  handledRejection: ['same worker', 'same worker'],
-  exception: ['same worker', 'new worker'],
-  interval: ['same worker', 'same worker'],
-  ownException: ['failed', 'new worker'],
-  exit: ['failed', 'new worker'],
-  exitDuringNextCall: ['same worker', 'new worker'],
-  exitAfterCall: ['new worker'],
-  tenant: ['none'],
-  failedLoad: ['failed', 'none'],
-  brokenModule: ['new worker'],
-  slowLoad: ['none'],
-  hang: ['failed', 'none', 'none', 'none'],
-  spin: ['failed', 'none', 'none', 'none'],
-};
-/** If a module never loads, a later call of Piscina never settles. */
-const { brokenModule: __, ...comparable } = inPool;
-/** docs/coming-from/piscina.md lists these differences. */
-const inPiscina = {
-  ...comparable,
-  // It depends on the version of Node.js.
-  tenant: [expect.stringMatching(/ada|none/)],
-  rejection: ['failed', 'new worker'],
-  exception: ['failed', 'new worker'],
-  exitDuringNextCall: ['failed', 'new worker'],
-};
 /** A sandbox cannot leave the file that lets the second load succeed. */
 const { failedLoad: _, ...inSandbox } = inPool;
 
 describe('a module that misbehaves', () => {
-  it('harms no other call of a pool, in a workspace or a sandbox, and Piscina is no better', async () => {
+  it('harms no other call of a pool, in a workspace or a sandbox', async () => {
     const compare = async (product: string, cases: object) => {
       const stdout = await project.run(['node', 'compare.js', product, ...Object.keys(cases)], getEnv());
       return [readValue(stdout), listRepeated(stdout)];
     };
-    const products = Object.entries({ piscina: inPiscina, workspace: inPool, sandbox: inSandbox });
+    const products = Object.entries({ workspace: inPool, sandbox: inSandbox });
     const outcomes = await Promise.all(products.map(([product, cases]) => compare(product, cases)));
     expect(outcomes).toEqual(products.map(([, cases]) => [cases, []]));
   }, 300_000);

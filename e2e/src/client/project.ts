@@ -40,8 +40,9 @@ export class Project {
 
   /** Like {@link start}, but resolves with the standard output. @throws Error if the program fails. */
   async run(words: readonly string[], env?: NodeJS.ProcessEnv): Promise<string> {
-    const { code, stdout, stderr } = await this.start(words, env).ended;
-    if (code !== 0) throw new Error(`${words.join(' ')} exited with ${code}:\n${stdout}${stderr}`);
+    const { child, ended } = this.start(words, env);
+    const { code, stdout, stderr } = await ended;
+    if (code !== 0) throw new Error(`${words.join(' ')} exited with ${code ?? child.signalCode}:\n${stdout}${stderr}`);
     return stdout;
   }
 
