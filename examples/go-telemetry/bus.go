@@ -79,11 +79,28 @@ func (b *bus) announce(subject string, body any) error {
 // listen receives an announcement from all nodes. NATS has verified the sender.
 func (b *bus) listen(subject string, receive func(sender string, body []byte) error) error {
 	_, err := b.conn.Subscribe(subjectPrefix+subject+".*", func(msg *nats.Msg) {
-		if err := receive(senderOf(msg), msg.Data); err != nil {
-			log.Printf("dropped an invalid %s: %v", msg.Subject, err)
+		for _, body := range bodiesOf(msg.Data) {
+			if err := receive(senderOf(msg), body); err != nil {
+				log.Printf("dropped an invalid %s: %v", msg.Subject, err)
+			}
 		}
 	})
 	return err
+}
+
+// bodiesOf returns the messages of a batch, or the payload itself if it is no batch.
+func bodiesOf(payload []byte) [][]byte {
+	var batch []struct {
+		Body json.RawMessage `json:"body"`
+	}
+	if json.Unmarshal(payload, &batch) != nil {
+		return [][]byte{payload}
+	}
+	bodies := make([][]byte, len(batch))
+	for i, entry := range batch {
+		bodies[i] = entry.Body
+	}
+	return bodies
 }
 
 // serveNode answers a request that is addressed to this node.

@@ -5,6 +5,7 @@ import {
   limits,
   serviceReplyMsMax,
 } from '../../../libs/foundation/contracts/dist/index.js';
+import { entriesMax } from '../../../libs/foundation/messaging/dist/typed/batches.js';
 import { callTimeoutMs, callTryMs } from '../../../libs/foundation/messaging/dist/typed/typed-service-bus.js';
 import { attributesEveryMs } from '../../../libs/foundation/platform/dist/service/attributes.js';
 
@@ -15,7 +16,8 @@ export const rules = `A cluster consists of nodes, and a node of up to six servi
 
 - **Connection.** Sign in with the file of \`das cluster credential SERVICE NODE\`. If the server uses TLS, trust only \`ca.crt\`, and verify the server name \`${busTlsName}\`, whatever the address is. Set the inbox prefix \`_INBOX.node.NODE\`, where \`NODE\` is the name of your node. Reconnect without a limit, and buffer no messages while you are disconnected, because an old announcement can be wrong.
 - **Subjects.** The last element, \`{sender}\`, is the node that sends the message, and NATS verifies it. \`{node}\` is the node that receives it. So publish with your own node as \`{sender}\`. Subscribe with your own node as \`{node}\`, and with \`*\` as \`{sender}\`. A field of the body that names the sender must have the same name.
-- **Payloads** are JSON objects in UTF-8. An empty payload counts as \`{}\`. Omit an optional field that has no value: \`null\` is valid only where the schema permits it, and an empty list is \`[]\`. Ignore fields that you do not know. Integers are below 2^53, times are milliseconds since 1970, and a field whose name ends in \`Ms\` is a duration in milliseconds. A message has at most ${limits.payloadBytesMax} bytes with its headers.
+- **Payloads** are JSON objects in UTF-8, or batches. An empty payload counts as \`{}\`. Omit an optional field that has no value: \`null\` is valid only where the schema permits it, and an empty list is \`[]\`. Ignore fields that you do not know. Integers are below 2^53, times are milliseconds since 1970, and a field whose name ends in \`Ms\` is a duration in milliseconds. A message has at most ${limits.payloadBytesMax} bytes with its headers.
+- **Batches.** A payload that is a JSON array has up to ${entriesMax} messages, each as \`{"body": …, "bytes": …, "traceparent": …}\`. \`bytes\` is its share of the raw bytes. A batch of announcements has the key \`batch\` in its subject. Reply to a batch of requests with an array of \`{"body": …}\` or \`{"problem": …}\`, or refuse it with \`REQUEST_INVALID\` to get the requests one by one.
 - **Raw bytes** follow the JSON if the description of a message mentions them. The header \`das-body\` then has the length of the JSON in bytes.
 - **Announcements** have no reply, and arrive at most once. Subscribe to them without a queue group.
 - **Requests** have one reply, on the reply subject of the NATS message. Most callers repeat a request with the same \`das-id\` after ${seconds(callTryMs)} without a reply, and give up after ${seconds(callTimeoutMs)}. Some wait only for one try. So reply at once, and make each handler idempotent.
