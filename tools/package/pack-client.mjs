@@ -71,6 +71,10 @@ function createManifest() {
 
 const define = { DAS_POOL_WORKER: JSON.stringify(await bundlePoolWorker(root)) };
 
+const nodeMin = createManifest().engines.node.replace('>=', '');
+/** npm only warns about `engines`, and an older Node.js would fail later with a TypeError. */
+const intro = `if (Number.parseInt(process.versions.node, 10) < ${nodeMin}) throw new Error('@das-node/client needs Node.js ${nodeMin} or newer, but this is ' + process.versions.node);`;
+
 const esModules = { format: 'es', entryFileNames: '[name].js', chunkFileNames: '[name].js' };
 /** Jest has no `import()` in CommonJS. The bundler replaces `import.meta.url` by the URL of the file. */
 const commonJs = {
@@ -122,7 +126,14 @@ async function writeTypes(folder) {
 }
 
 await packFolder(process.argv[2], async (folder) => {
-  await bundle(join(folder, 'node'), ['index', 'nest'], [esModules, commonJs]);
+  await bundle(
+    join(folder, 'node'),
+    ['index', 'nest'],
+    [
+      { ...esModules, intro },
+      { ...commonJs, intro },
+    ],
+  );
   await bundle(join(folder, 'browser'), ['browser'], [esModules]);
   await writeTypes(join(folder, 'types'));
   cpSync(join(root, 'LICENSE'), join(folder, 'LICENSE'));

@@ -47,6 +47,13 @@ describe('the package @das-node/client, installed in an empty folder', () => {
     project.link('@nestjs', '@nats-io', '@types/node', 'reflect-metadata', 'rxjs', 'sharp');
   });
 
+  it.each(['@das-node/client', '@das-node/client/nest'])('refuses to load %s in an older Node.js', async (entry) => {
+    const program = `Object.defineProperty(process.versions, 'node', { value: '24.1.0' }); import('${entry}')`;
+    await expect(project.run(['node', '-e', program])).rejects.toThrow(
+      /needs Node.js \d+ or newer, but this is 24.1.0/,
+    );
+  });
+
   it('works with require, explains a closure, reports failed items, and cancels an aborted job', async () => {
     const hint = expect.stringMatching(/^(hint:|JobError) only the source .* \{ params: \{ outer \} \}/);
     expect((await project.run(['node', 'required.cjs'], getAccess())).trimEnd().split('\n')).toEqual([

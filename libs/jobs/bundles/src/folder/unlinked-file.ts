@@ -1,4 +1,5 @@
-import { type FileHandle, mkdtempDisposable, open } from 'node:fs/promises';
+// With a named import of `mkdtempDisposable`, an old Node.js would refuse the client before that can say which version it needs.
+import fs, { type FileHandle, open } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { getErrorMessage } from '@das/kernel';
@@ -51,7 +52,7 @@ export class UnlinkedFile {
 }
 
 async function createFile(): Promise<FileHandle> {
-  await using folder = await mkdtempDisposable(join(tmpdir(), 'das-code-'));
+  await using folder = await fs.mkdtempDisposable(join(tmpdir(), 'das-code-'));
   return await open(join(folder.path, 'code'), 'wx+', 0o600);
 }
 
