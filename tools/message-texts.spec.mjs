@@ -14,7 +14,7 @@ const exceptions = {
   "The text comes from a library, another program, the system or the user's code.": {
     'cli/src/cli.ts': 1,
     'definitions/usage-hints.ts': 1,
-    'output/sandbox-hint.ts': 2,
+    'output/sandbox-hint.ts': 3,
     'job/failures-panel.tsx': 1,
     'workers/start-watch.ts': 1,
     'body/body.ts': 1,

@@ -15,11 +15,16 @@ export interface CodeFacts {
 
 type SandboxHint = readonly [RegExp, string];
 
-const withoutNetwork: SandboxHint = [
-  /\b(ENETUNREACH|EAI_AGAIN|ENOTFOUND|ECONNREFUSED|fetch failed)\b/,
-  'which has no network without the option network: true, and whose localhost is the node that runs the code',
+const withoutNetwork: readonly SandboxHint[] = [
+  [
+    /\b(ENETUNREACH|EAI_AGAIN|ENOTFOUND|ECONNREFUSED|EAFNOSUPPORT|fetch failed)\b/,
+    'which has no network without the option network: true, and whose localhost is the node that runs the code',
+  ],
 ];
-const withNetwork: SandboxHint = [/\bECONNREFUSED (127\.|::1\b)/, 'whose localhost is the node that runs the code'];
+const withNetwork: readonly SandboxHint[] = [
+  [/\bECONNREFUSED (127\.|::1\b)/, 'whose localhost is the node that runs the code'],
+  [/\bEAFNOSUPPORT\b/, 'which has no Unix sockets under Landlock. Install bubblewrap on the nodes, or use TCP'],
+];
 
 const fileHints: readonly SandboxHint[] = [
   [
@@ -54,7 +59,7 @@ function findHint(message: string, { functionGets, isSandboxed, hasNetwork }: Co
   // One pattern with `.*` between both parts would take minutes for a long hostile message.
   if (message.includes('Cannot find module') && /\.next\/(?:dev\/)?server\/assets\//.test(message))
     return "Turbopack copies the file of a new URL() without its imports. Pass the source instead, as in pathToFileURL(join(process.cwd(), 'workers/name.ts')), and set serverExternalPackages: ['@das-node/client'] in next.config.ts";
-  const sandboxHints = [hasNetwork === true ? withNetwork : withoutNetwork, ...fileHints];
+  const sandboxHints = [...(hasNetwork === true ? withNetwork : withoutNetwork), ...fileHints];
   const limit = isSandboxed ? sandboxHints.find(([pattern]) => pattern.test(message))?.[1] : undefined;
   return limit && `the code runs in a sandbox, ${limit}`;
 }

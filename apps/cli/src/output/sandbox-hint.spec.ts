@@ -25,6 +25,14 @@ describe('the hint for a failed sandbox job', () => {
     expect(hint).toMatch(/--env NAME for a variable$/);
   });
 
+  it.each([
+    [true, 'install bubblewrap'],
+    [false, '--network'],
+  ])('explains a socket that Landlock refuses (network: %s)', (network, remedy) => {
+    const failure = { code: 'ITEM_RAISED', message: 'connect EAFNOSUPPORT /run/db.sock', traceback: 'at call' };
+    expect(formatSandboxHint({ items: { failed: 1 }, failure, network } as JobView).join()).toContain(remedy);
+  });
+
   it('is absent for a result that is too large', () =>
     expect(formatFor('ITEM_RAISED', 'the result has 400000002 bytes', {})).toBe(''));
 

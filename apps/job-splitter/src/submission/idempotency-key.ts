@@ -86,7 +86,7 @@ export const createKeyReusedFault = (job: string): Fault =>
     `the Idempotency-Key belongs to job ${job}, which was submitted with a different body`,
     {
       field: 'Idempotency-Key',
-      hint: 'use a new key for each submission, and reuse a key only to retry the same submission',
+      hint: 'use a new key for each submission; if you have sent the same one before an upgrade, follow that job instead',
     },
   );
 

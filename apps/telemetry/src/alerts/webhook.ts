@@ -64,7 +64,7 @@ export class Webhook {
       });
       await response.body?.cancel();
       if (response.ok) return undefined;
-      return `status ${response.status}${response.headers.has('location') ? ', a redirect that is not followed' : ''}`;
+      return `status ${response.status}${response.headers.has('location') ? ', a redirect: give the final URL' : ''}`;
     } catch (error) {
       const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error;
       return getErrorMessage(cause);

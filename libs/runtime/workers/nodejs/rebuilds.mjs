@@ -13,7 +13,7 @@ export function checkUnchanged(paths, folders, codeAt) {
   if (changed === undefined) return;
   throw new Error(
     `${changed} has changed since this job or pool began, so a new worker would run another version of the code. ` +
-      'Open a new pool, or continue the job with the new version by a retry. Only a sandbox keeps its code during a rebuild',
+      'Open a new pool, or continue the job with the new version by a retry. To prevent this, deploy into a new folder, or use a sandbox',
   );
 }
 

@@ -188,7 +188,7 @@ export class JobRun {
     if (this.#outdated === undefined) return;
     const { message, advice } = this.#outdated;
     if (state !== 'failed' && state !== 'cancelled')
-      throw new UsageError(message, { hint: `das results ${id} prints the result with them; ${advice}` });
+      throw new UsageError(message, { hint: `to keep these results, add --yes, or run das results ${id}; ${advice}` });
     for (const note of [message, advice]) this.context.note(note);
   }
 

@@ -29,6 +29,8 @@ export function createReuseFault(
 
 const ignoredOptions = listOptionsWithout('changesResult');
 
+const surroundingsName = 'the time zone, the locale or NODE_ENV';
+
 const pickCode = ({ language, code, bundle, filename, commandText, command }: JobSpec) => [
   [language, code, bundle && filename, commandText],
   [command?.run, command?.words, command?.values],
@@ -45,9 +47,7 @@ function listCauses(spec: JobSpec): Record<string, unknown> {
   const { options, command, params, exactParams } = spec;
   const relevant = Object.entries(options).filter(([name]) => !ignoredOptions.includes(name));
   const toFlag = (name: string): string =>
-    name === 'surroundings'
-      ? 'the time zone, the locale or NODE_ENV'
-      : (optionFields.find(({ path }) => path === name)?.flag ?? name);
+    name === 'surroundings' ? surroundingsName : (optionFields.find(({ path }) => path === name)?.flag ?? name);
   return {
     '--sandbox': isSandboxed(spec),
     'the code or the included files': pickCode(spec),
@@ -80,7 +80,10 @@ export function findObstacle({ spec: old, sealed }: JobRecord, spec: JobSpec): s
   const before = listCauses(old);
   const now = listCauses(spec);
   const differences = Object.keys({ ...before, ...now }).filter((name) => !isDeepStrictEqual(before[name], now[name]));
-  return differences.length === 0 ? undefined : `job ${old.job} differs in ${differences.join(', and in ')}`;
+  if (differences.length === 0) return undefined;
+  const obstacle = `job ${old.job} differs in ${differences.join(', and in ')}`;
+  // The user has changed no option then, and may not expect the difference.
+  return differences.join() === surroundingsName ? `${obstacle} (das retry ${old.job} keeps its results)` : obstacle;
 }
 
 /** Returns a note if the results can depend on data outside of the sandbox. */

@@ -15,12 +15,18 @@ FILE_HINT = (
     'The working directory of a sandbox is read-only. Return the content, or write to a folder of the nodes that '
     "write=['/PATH'] names. For temporary files, use the module tempfile.\n"
 )
+SOCKET_HINT = (
+    'A sandbox has no network without network=True. Under Landlock, it has no Unix sockets either: install bubblewrap '
+    'on the nodes, or use TCP.\n'
+)
 
 
 def explain(error: BaseException, message: str) -> str:
     """Returns a line for the end of the traceback, or an empty text."""
     if IS_SANDBOX and isinstance(error, OSError) and error.errno in (errno.EROFS, errno.EACCES):
         return FILE_HINT
+    if IS_SANDBOX and isinstance(error, OSError) and error.errno == errno.EAFNOSUPPORT:
+        return SOCKET_HINT
     return ARRAY_HINT if isinstance(error, ValueError) and 'read-only' in message else ''
 
 
