@@ -90,6 +90,15 @@ def test_a_call_gets_the_numbers_of_its_own_sequence_of_seeds(cluster):
     assert len(set(cluster.map(lambda seeds: seeds.spawn(1)[0].pool[0], [children[9]] * 4))) == 4
 
 
+def test_threads_cannot_share_a_seeded_generator_that_a_call_imports():
+    def draw_late():
+        return __import__('numpy').random.random()
+
+    np.random.seed(1)
+    with Cluster(items_per_slot=4) as own, pytest.raises(Exception, match='one seeded random generator'):
+        own.submit(draw_late).result(TIMEOUT)
+
+
 def test_threads_cannot_share_a_seeded_generator():
     np.random.seed(1)
     with Cluster(items_per_slot=4) as own:

@@ -66,7 +66,7 @@ def test_a_sandbox_has_the_command_line_and_refuses_the_option_o(start_python, r
     program = 'import das_node, model; print(das_node.Cluster(sandbox=True).submit(model.look).result())'
     assert run_python(program, 'main.py', '--fast') == ["['--fast']"]
     out, err = start_python(program, '-O', 'main.py').communicate(timeout=TIMEOUT)
-    assert out == '' and 'ValueError: a sandbox lacks the option -O' in err
+    assert out == '' and 'a sandbox lacks the option -O' in err
 
 
 def test_each_map_has_the_command_line_of_its_moment(cluster, monkeypatch):

@@ -1,10 +1,13 @@
 import errno
+import unittest
+from unittest import mock
 
 from das_node._worker import hints
 
 
-def test_a_refused_socket_has_a_hint_only_in_a_sandbox(monkeypatch):
-    error = OSError(errno.EAFNOSUPPORT, 'Address family not supported by protocol')
-    assert hints.explain(error, str(error)) == ''
-    monkeypatch.setattr(hints, 'IS_SANDBOX', True)
-    assert 'install bubblewrap' in hints.explain(error, str(error))
+class HintTest(unittest.TestCase):
+    def test_a_refused_socket_has_a_hint_only_in_a_sandbox(self):
+        error = OSError(errno.EAFNOSUPPORT, 'Address family not supported by protocol')
+        self.assertEqual(hints.explain(error, str(error)), '')
+        with mock.patch.object(hints, 'IS_SANDBOX', True):
+            self.assertIn('install bubblewrap', hints.explain(error, str(error)))

@@ -72,8 +72,10 @@ class Streams:
         for source, state in running:
             if source not in added:
                 source.write(state)
-        if self._kind not in ('load', 'split', 'main') and not self.is_shared:
-            self._reseed(added + self._add_seeded())
+        if self._kind not in ('load', 'split', 'main'):
+            added += self._add_seeded()
+            if not self.is_shared:
+                self._reseed(added)
 
     def _add(self, found: list[Source], prepare: Callable[[Source], None]) -> list[Source]:
         """Replaces the known sources of the same generators, and forgets the generators that no code refers to."""
