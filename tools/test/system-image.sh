@@ -23,7 +23,7 @@ mkdir -p "$root/usr/share/initramfs-tools/modules.d"
 printf 'virtio_pci\nvirtio_blk\next4\ncrc32c\n' >"$root/usr/share/initramfs-tools/modules.d/test"
 DEBIAN_FRONTEND=noninteractive unshare --mount --pid --kill-child --mount-proc="$root/proc" chroot "$root" sh -ec '
   apt-get install -qy --no-install-recommends linux-image-cloud-amd64 systemd-sysv udev dbus libpam-systemd dbus-user-session \
-    apparmor nfs-kernel-server iproute2 procps openssh-server sudo python3 libstdc++6
+    apparmor nfs-kernel-server iproute2 procps openssh-server sudo python3 libstdc++6 libatomic1
   apt-get clean
   systemctl disable nfs-server
   rm -f /etc/systemd/system/timers.target.wants/*'

@@ -10,6 +10,8 @@ if [ ! -d "$work/clone" ]; then
   tar -C "$clone" --format=posix --anchored --exclude=./node_modules --exclude=./docs/node_modules --exclude='./.git' --exclude=./.nx \
     --exclude=./.ci --exclude=./coverage --owner=1600 --group=1600 --numeric-owner -c . | tar -C "$work/clone" -x
   cp "$node" "$root/usr/local/bin/node"
+  # The official build needs this library. The bare Debian lacks it, because the Node.js that das sends to an SSH host must not need it.
+  ldd "$node" | awk '/libatomic/ { print $3 }' | xargs -r cp -L -t "$root/usr/lib"
   cp -R "${node%/*}/../lib/node_modules/npm" "$root/usr/local/lib/node_modules"
   ln -s ../lib/node_modules/npm/bin/npm-cli.js "$root/usr/local/bin/npm"
   # The SSH server has brought these.

@@ -45,7 +45,8 @@ it(`gives the files of each item once, under ${faultCount} faults`, async () => 
   const choose = <T>(values: readonly T[]): T => values[Math.floor(rng() * values.length)]!;
   await removeFuse(hosts[1]!);
   const held = new HeldItems([laptop, ...hosts]);
-  const flags = '-S 1/mount,1/plain --return {}.a --set items-per-part=1';
+  // Without a mount, a killed item may have had effects, so only a retry runs it again.
+  const flags = '-S 1/mount,1/plain --return {}.a --set items-per-part=1 --set retries=1';
   // nsenter would stop together with its child, and never continue.
   const job = laptop.shell(`mkdir job; cd job; das run ${flags} '${command}' ::: ${items.join(' ')} & wait`);
 
@@ -60,10 +61,9 @@ it(`gives the files of each item once, under ${faultCount} faults`, async () => 
   }
 
   const { stdout, stderr } = await held.releaseUntil(job);
-  expect({ stdout, stderr }).toEqual({
-    stdout: `${items.join('\n')}\n`,
-    stderr: expect.stringContaining('[plain] uses'),
-  });
+  expect(stderr).not.toMatch(/^error/m);
+  expect(stderr).toContain('[plain] uses');
+  expect(stdout).toBe(`${items.join('\n')}\n`);
   const print = `for n in ${items.join(' ')}; do echo $(cat $n.a $n.b; stat -c %s $n.large); done | sort -u; ls -A | wc -l`;
   const whole = ['mount', 'node-1', 'plain'].map((node) => `${node} ${node} ${2 ** 21}`);
   expect(await laptop.run(`cd job; ${print}`)).toBe([...whole, 3 * items.length].join('\n'));
