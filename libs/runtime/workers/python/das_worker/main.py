@@ -138,7 +138,12 @@ class Worker:
         if output:
             output.begin(head)
         with self.tracing.trace_part(head.get('traceparent')):
-            done = self.dispatch(script, head)
+            try:
+                done = self.dispatch(script, head)
+            except Closed:
+                if isinstance(script, Command):
+                    self.state.exit_if_shut_down()
+                raise
         if isinstance(script, Command) and head['kind'] == 'map' and not done.get('isSpent'):
             script.end_map()
         if output:

@@ -94,11 +94,16 @@ class State:
         if self.on_progress:
             self.on_progress()
 
-    def cancel(self, *_: object) -> None:
-        self.cancelled = True
-        if self.exits_in_shutdown and not self.are_results_discarded:
+    def exit_if_shut_down(self) -> None:
+        """Dies of a SIGTERM that is no cancellation. By this signal, the executor tells a shutdown from a crash."""
+        if self.cancelled and not self.are_results_discarded:
             signal.signal(signal.SIGTERM, signal.SIG_DFL)
             signal.raise_signal(signal.SIGTERM)
+
+    def cancel(self, *_: object) -> None:
+        self.cancelled = True
+        if self.exits_in_shutdown:
+            self.exit_if_shut_down()
         for group in list(self.commands):
             with contextlib.suppress(ProcessLookupError):
                 os.killpg(group, signal.SIGTERM)

@@ -111,6 +111,11 @@ describe('the journal of a worker', () => {
     },
   );
 
+  it.each([{}, { overlap }])('lets the worker die of SIGTERM, so that a shutdown is no crash: %j', async (options) => {
+    const { end } = await run('trap exit TERM; while kill -TERM $PPID; do sleep 0.01; done', options);
+    expect(end).toMatchObject({ kind: 'gone', exit: { signal: 'SIGTERM' } });
+  });
+
   it('has no end for an item that gets SIGTERM before its worker', async () => {
     await run('kill -TERM $$', { range: { from: 0, to: 1 } });
     expect(listSteps()).toEqual(['start 0']);
