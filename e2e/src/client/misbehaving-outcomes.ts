@@ -1,4 +1,4 @@
-/* What the programs of misbehaving-programs.ts print. */
+/* The expected output of the programs in misbehaving-programs.ts. */
 
 export const readValue = (stdout: string): unknown => JSON.parse(/^["[{].*/m.exec(stdout)?.[0] ?? '');
 /** Returns the labels of the calls that have started more than once. */

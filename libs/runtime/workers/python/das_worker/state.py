@@ -95,7 +95,7 @@ class State:
             self.on_progress()
 
     def exit_if_shut_down(self) -> None:
-        """Dies of a SIGTERM that is no cancellation. By this signal, the executor tells a shutdown from a crash."""
+        """Dies of a SIGTERM that is no cancellation. With another signal, a shutdown would count as a crash."""
         if self.cancelled and not self.are_results_discarded:
             signal.signal(signal.SIGTERM, signal.SIG_DFL)
             signal.raise_signal(signal.SIGTERM)
