@@ -204,7 +204,8 @@ export class ForkServer {
     this.#names.clear();
     this.#onGone();
     this.#initRequests.rejectAll(reason);
-    this.#pendingForks.failAll(reason, output);
+    // Bubblewrap dies of the SIGTERM of a shutdown. With another signal, the end of its workers would count as a crash.
+    this.#pendingForks.failAll(reason, output, signal === 'SIGTERM' ? signal : 'SIGKILL');
   }
 }
 

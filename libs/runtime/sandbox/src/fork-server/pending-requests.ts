@@ -76,9 +76,9 @@ export class PendingForks {
   }
 
   /** Reports all workers as exited. Called after the exit of the fork server, because the kernel then kills its workers. */
-  failAll(reason: string, output?: string): void {
+  failAll(reason: string, output?: string, signal = 'SIGKILL'): void {
     for (const id of [...this.#pendingForks.keys()]) this.rejectFork(id, reason, output);
-    for (const id of [...this.#exits.keys()]) this.handleExit(id, { code: null, signal: 'SIGKILL' });
+    for (const id of [...this.#exits.keys()]) this.handleExit(id, { code: null, signal });
   }
 
   #complete(id: string, fork: PendingFork): void {

@@ -1,12 +1,13 @@
 // @tier ci
 // @needs system-python
 import { execSync } from 'node:child_process';
-import { statSync } from 'node:fs';
+import { readFileSync, readlinkSync, statSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { once } from 'node:events';
 import { chmod, mkdir, readdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import process from 'node:process';
+import { tryOr } from '@das/kernel';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
 import { SystemClock, createId } from '@das/platform';
@@ -215,6 +216,17 @@ def map(item): return [read(path) for path in ${JSON.stringify(paths)}]
     expect(await worker.runtime.load(createPythonJob(listens))).toBeUndefined();
     expect(await ask(launcher, calls)).toBe(refusal);
     worker.kill();
+    await worker.gone;
+  });
+
+  it('reports a SIGTERM that ends bubblewrap as that of its workers, so that a shutdown is no crash', async () => {
+    const worker = await startWorker(start((await open('bwrap')).launcher));
+    await worker.runtime.ready;
+    const children = readFileSync(`/proc/self/task/${process.pid}/children`, 'utf8').trim().split(' ');
+    const isOurs = (pid: string) => tryOr(() => readlinkSync(`/proc/${pid}/cwd`) === root, false);
+    const isBwrap = (pid: string) => readFileSync(`/proc/${pid}/comm`, 'utf8') === 'bwrap\n';
+    for (const pid of children.filter(isOurs).filter(isBwrap)) process.kill(Number(pid), 'SIGTERM');
+    expect(await worker.process.exited).toEqual({ code: null, signal: 'SIGTERM' });
     await worker.gone;
   });
 
