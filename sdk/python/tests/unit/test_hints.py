@@ -1,3 +1,4 @@
+# @tier fast
 import errno
 import unittest
 from unittest import mock
