@@ -219,7 +219,7 @@ def map(item): return [read(path) for path in ${JSON.stringify(paths)}]
     await worker.gone;
   });
 
-  it('reports a SIGTERM that ends bubblewrap as that of its workers, so that a shutdown is no crash', async () => {
+  it('reports SIGTERM for a worker if that signal ends bubblewrap, so a shutdown does not count as a crash', async () => {
     const worker = await startWorker(start((await open('bwrap')).launcher));
     await worker.runtime.ready;
     const children = readFileSync(`/proc/self/task/${process.pid}/children`, 'utf8').trim().split(' ');
