@@ -14,7 +14,7 @@ permissions:
 jobs:
   release-tier:
     runs-on: ubuntu-24.04
-    timeout-minutes: 150
+    timeout-minutes: 240
     container:
       image: node:26-bookworm
       options: --privileged --init --shm-size 1g

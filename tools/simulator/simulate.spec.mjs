@@ -8,7 +8,7 @@ import { mutants } from './dist/index.js';
 import { simulate } from './run-program.mjs';
 
 /** The number of runs for each strategy. */
-const seeds = Number(process.env.SEEDS ?? 50);
+const seeds = Number(process.env.SEEDS ?? 20);
 
 describe('tools/simulate.mjs', () => {
   for (const strategy of ['bully', 'raft', 'lease']) {

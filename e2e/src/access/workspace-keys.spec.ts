@@ -1,4 +1,4 @@
-// @tier ci
+// @tier release
 // An adversary with the admin token tries to run code in a workspace job. Each attack would create the file `hacked` in the folder of the victim.
 import { chmodSync, chownSync, existsSync, renameSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-// @tier ci
+// @tier release
 // The store uses the clock of the database, so this test moves all stored times into the past, and waits for a round of the retention.
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-// @tier ci
+// @tier release
 import { api } from '@das/contracts';
 import { loseNextResponse, readScript, signIn, typeScript } from '../support/browser.js';
 import { script } from '../support/harness.js';

@@ -1,5 +1,5 @@
 // @tier ci
-// `newest.spec.ts` also runs the topics that wait for leases and time limits.
+// `topics.spec.ts` has the rarer features. `newest.spec.ts` also runs the topics that wait for leases and time limits.
 import { needs } from '@das/testing/run';
 import { compareCorpus } from './corpus/compare.js';
 import { listTests, pythonClusterForTests, pythons } from './pytest.js';
@@ -12,18 +12,6 @@ describe('das_node on the debian Python', () => {
   it('passes its tests', () => runPytest(listTests('connection', 'failures', 'map', 'modules', 'values', 'visible')));
 
   it('submits the jobs of a web service', () => runPytest(listTests('services')));
-
-  it('shares limits and pauses among jobs', () => runPytest(listTests('quotas')));
-
-  it('passes batches to a function', () => runPytest(listTests('batches')));
-
-  it('gives each call its own random numbers', () => runPytest(listTests('random')));
-
-  it('fails where a call would lose a value or a file', () => runPytest(listTests('losses')));
-
-  it('starts its workers as multiprocessing does', () => runPytest([...listTests('start'), '-k', 'spawn or lock']));
-
-  it('passes large values through shared memory', () => runPytest(listTests('shared_memory')));
 
   it('gives the answers of a local pool, with a subprocess as its worker', () => compareCorpus(getEnv(), 'subprocess'));
 });

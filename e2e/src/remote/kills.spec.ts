@@ -1,4 +1,4 @@
-// @tier ci
+// @tier release
 // Kills in the middle of a transfer, and at the later steps of a return. small.spec.ts has the two main cases.
 import { api } from '@das/contracts';
 import { findSupervisor } from '@das/cluster-home';

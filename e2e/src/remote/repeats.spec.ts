@@ -1,4 +1,4 @@
-// @tier ci
+// @tier release
 // Counts the requests of items on two machines. The counter runs on the submitter's machine, and both reach it at its address.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,4 +1,4 @@
-// @tier ci
+// @tier release
 // @needs procps
 import { spawnSync } from 'node:child_process';
 import { createId } from '@das/platform/basics';

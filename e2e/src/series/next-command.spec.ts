@@ -1,4 +1,4 @@
-// @tier ci
+// @tier release
 // A job is interrupted, and the person types the next command. more-commands.spec.ts has the rarer cases.
 import { machineForTests } from '../pages/machine.js';
 import { HeldSeries, edit, held, interrupted, pack, runsAgain, toLine } from './held-series.js';

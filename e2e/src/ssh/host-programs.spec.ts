@@ -1,4 +1,4 @@
-// @tier ci
+// @tier release
 import { needs } from '@das/testing/run';
 import { until } from '../support/harness.js';
 import { HeldItems, hold } from './held-items.js';

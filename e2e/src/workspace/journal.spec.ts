@@ -1,4 +1,4 @@
-// @tier ci
+// @tier release
 // @needs procps
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';

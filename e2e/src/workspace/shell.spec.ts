@@ -1,4 +1,4 @@
-// @tier ci
+// @tier release
 import { join } from 'node:path';
 import { needs } from '@das/testing/run';
 import { until } from '../support/harness.js';

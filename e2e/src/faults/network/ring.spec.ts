@@ -1,4 +1,4 @@
-// @tier ci
+// @tier release
 import { needs } from '@das/testing/run';
 import { allowGates } from '../../support/gate.js';
 import { needsCluster } from '../../support/harness.js';
