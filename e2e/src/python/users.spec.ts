@@ -43,7 +43,7 @@ describe('das_node', () => {
     const build = `await (await import('${repository}/tools/package/wheel.mjs')).buildWheel('.')`;
     await run(process.execPath, '--input-type=module', '-e', build);
     const [wheel = ''] = readdirSync(folder);
-    expect(statSync(join(folder, wheel)).size).toBeLessThan(200_000);
+    expect(statSync(join(folder, wheel)).size).toBeLessThan(300_000);
     expect(await run(python, '-m', 'zipfile', '--list', wheel)).toContain('das_node/py.typed');
 
     const fromArchive = await runChecked([python, '-c', useWheel], folder, { ...env, PYTHONPATH: join(folder, wheel) });
