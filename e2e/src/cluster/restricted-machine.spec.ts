@@ -67,8 +67,12 @@ describe('a machine with `ulimit -v`, a quota of one core and a home on a noexec
     expect(run('./das run --sandbox job.cjs --range 0:1')).toContain('65536');
   });
 
-  it('names the limit if das is started without its launcher', () =>
-    expect(run('DAS_HOME=$PWD/other node dist/das.js up --detach')).toContain('ulimit -v'));
+  it('runs a job if das is started without its launcher', () => {
+    writeFileSync(join(folder, 'double.cjs'), 'exports.map = (item) => item * 2;');
+    const commands = ['up --detach', 'run --sandbox double.cjs --range 21000:21001', 'down'];
+    const text = commands.map((words) => `DAS_HOME=$PWD/other node dist/das.js ${words}`).join('; ');
+    expect(run(text)).toMatch(/^42000$/m);
+  });
 
   it('names the disk at the start, in das doctor, and if a program of a job cannot run', () => {
     writeFileSync(join(folder, 'tool.sh'), '#!/bin/sh\ncat\n', { mode: 0o755 });

@@ -27,7 +27,7 @@ import { examine, hasFault } from '../status/examine.js';
 import { type ClusterView, describeSurvival, listLeaderProblems } from '../status/examine-cluster.js';
 import { describeOwnNodes, loginStep } from '../status/status.js';
 import { formatPrograms, installMissing } from '../up/install-missing.js';
-import { checkAddressSpace, describeUnsupportedSystem, listMissingPrograms } from '../up/prepare-machine.js';
+import { describeUnsupportedSystem, listMissingPrograms } from '../up/prepare-machine.js';
 import { withSavedSettings } from '../up/saved-start.js';
 import { checkDisk, checkOpenFiles, checkProxy, describePythonClient, findLeftovers } from './doctor-local.js';
 import { checkMqtt } from './doctor-mqtt.js';
@@ -110,7 +110,6 @@ async function checkMachine(context: Context, usesNats: boolean, isClient: boole
 }
 
 async function checkRestrictions({ io }: Context, home: string | undefined): Promise<Finding[]> {
-  checkAddressSpace();
   const message = home && (await findNoexecWarning(home, io.env));
   return message ? [{ level: 'warning', what: 'disk', message }] : [];
 }

@@ -19,9 +19,6 @@ import type { Context } from '../../context.js';
 import { ExitError, exitCodes } from '../../errors.js';
 import { hasSlots } from '../../output/cluster/start-warnings.js';
 
-/** The types of Node.js lack this global. */
-declare const WebAssembly: { readonly Memory: new (pages: { initial: number }) => object };
-
 /** A server machine finds its own NATS, because it needs a newer one. */
 type Command = keyof Homes | 'server';
 
@@ -35,16 +32,6 @@ export function describeUnsupportedSystem(): { message: string; hint: string } |
   };
 }
 
-/** @throws StartError if this process cannot create a WebAssembly memory, which each node needs for `fetch`. */
-export function checkAddressSpace(): void {
-  try {
-    void new WebAssembly.Memory({ initial: 1 });
-  } catch {
-    const remedy = 'raise the limit, or set DAS_NODE_OPTIONS=--disable-wasm-trap-handler';
-    throw new StartError(`the limit of virtual memory (ulimit -v) is too low for a node; ${remedy}`);
-  }
-}
-
 /**
  * Checks that this machine can run the nodes of `das up` or `das join`, and downloads missing programs if it may. The data in `home`
  * determines the version of Postgres.
@@ -53,7 +40,6 @@ export function checkAddressSpace(): void {
 export async function prepareMachine(context: Context, command: Command, home?: string): Promise<void> {
   const unsupported = describeUnsupportedSystem();
   if (unsupported) throw new StartError(unsupported.message, { hint: unsupported.hint });
-  checkAddressSpace();
   const missing = await listMissingPrograms(context.io.env, command, home);
   // Without bubblewrap, a node uses Landlock.
   if (missing.every((name) => name === 'bubblewrap')) return;
