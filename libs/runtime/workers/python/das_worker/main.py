@@ -64,16 +64,23 @@ class Worker:
             except Closed:
                 run_exit_handlers()
                 raise
-            if kind == Message.INSPECT:
-                head = json.loads(payload)
-                self.channel.send_json(Message.INSPECTED, inspect(head))
-            elif kind == Message.LOAD:
-                self.load(json.loads(payload))
-            elif kind == Message.BEGIN:
-                self.run(json.loads(payload))
-            elif kind == Message.PLACE:
-                self.run_places(json.loads(payload))
-            # Other frames are ignored. They contain input for an earlier part, which has already ended.
+            try:
+                self.handle(kind, payload)
+            except Closed:
+                self.state.exit_if_shut_down()
+                raise
+
+    def handle(self, kind: str, payload: bytes) -> None:
+        if kind == Message.INSPECT:
+            head = json.loads(payload)
+            self.channel.send_json(Message.INSPECTED, inspect(head))
+        elif kind == Message.LOAD:
+            self.load(json.loads(payload))
+        elif kind == Message.BEGIN:
+            self.run(json.loads(payload))
+        elif kind == Message.PLACE:
+            self.run_places(json.loads(payload))
+        # Other frames are ignored. They contain input for an earlier part, which has already ended.
 
     def load(self, head: ScriptHead) -> None:
         numbers['strict'] = bool(head.get('strictJson'))
@@ -138,12 +145,7 @@ class Worker:
         if output:
             output.begin(head)
         with self.tracing.trace_part(head.get('traceparent')):
-            try:
-                done = self.dispatch(script, head)
-            except Closed:
-                if isinstance(script, Command):
-                    self.state.exit_if_shut_down()
-                raise
+            done = self.dispatch(script, head)
         if isinstance(script, Command) and head['kind'] == 'map' and not done.get('isSpent'):
             script.end_map()
         if output:

@@ -3,6 +3,7 @@ import process from 'node:process';
 import { needs } from '@das/testing/run';
 import { NodeRuntime } from '../nodejs/nodejs-runtime.js';
 import type { ScriptText } from '../ports/script.js';
+import type { WorkSink } from '../ports/work.js';
 import { measureMemory, readProcessTable } from '../pool/process-table.js';
 import { mapRange, runPart } from '../testing/runtime-parts.js';
 import { type WorkerBench, workerBench } from '../testing/worker-bench.js';
@@ -61,4 +62,18 @@ it('a process cannot forge its parent or its memory through its name', async () 
   const rename = "ctypes.CDLL(None).prctl(15, b'\\rVmRSS:x\\rPPid:1', 0, 0, 0)";
   const found = await look('python', `${pythonScript('time.sleep(999)')}\n${rename}`);
   expect(found.memoryBytes).toBeGreaterThan(1e6);
+});
+
+it.each(['a part', 'a place'])('a Python worker that runs %s dies of the SIGTERM of a shutdown', async (kind) => {
+  const { runtime } = await python.pool.acquire({ job: `job-${(jobs += 1)}`, generation: 1 });
+  const text = pythonScript('os.kill(os.getpid(), signal.SIGTERM); time.sleep(999)', 'import os, signal\n');
+  await runtime.load({ job: 'j', node: 'n', params: {}, language: 'python', filename: 'job.py', text });
+  const onPrint = () => undefined;
+  const runInPlace = () => {
+    runtime.places.open(onPrint);
+    const work = { job: 'j', part: 'p', attempt: 1, from: 1, base: 0, runningMax: 3 };
+    return runtime.places.run(work, { sink: {} as WorkSink, onPrint }).end;
+  };
+  const end = kind === 'a part' ? (await runPart(runtime, { ...mapRange(1, 3), overlap })).end : await runInPlace();
+  expect(end).toMatchObject({ kind: 'gone', exit: { signal: 'SIGTERM' } });
 });
