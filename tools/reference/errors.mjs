@@ -36,7 +36,7 @@ These codes appear in \`failure.code\` of a job, and in \`{"$error": …}\` at t
 | \`COMMAND_INVALID\` | The command cannot be started, or does not write one line for each item. The job fails at once. |
 | \`ITEM_CRASHED\` | The worker process exited during this item (a signal, out of memory, \`os._exit\`). The item runs again alone, if it has a retry left. |
 | \`ITEM_LIMIT\` | The item exceeded a limit of the job or of the node. The message names the limit and the option that raises it. The item runs again alone, if it has a retry left. |
-| \`ITEM_TIMEOUT\` | The item made no progress for \`timeoutMs\`. The worker is stopped, and the item is retried. |
+| \`ITEM_TIMEOUT\` | The item made no progress for \`timeoutMs\`. The worker is stopped, and the item runs again if it has a retry left. |
 | \`ITEM_ABORTED\` | The client has aborted the item, for example a call of a pool. If the item ran, its worker is stopped. The item is not retried. |
 | \`ITEM_FAILED\` | Items failed, but the reason of the first failure is no longer available. |
 | \`SCRIPT_RAISED\` | A step (\`split\`, \`reduce\`, \`gather\` or \`main\`) raised an exception. The step is retried up to \`retries\` times. |

@@ -9,13 +9,17 @@ export interface CodeFacts {
   readonly isSandboxed?: boolean | undefined;
   /** Set if that sandbox has the network. */
   readonly hasNetwork?: boolean | undefined;
+  /** Set if the job is known to retry no item. */
+  readonly hasNoRetry?: boolean | undefined;
   /** Set if the job is known to come from `Pool.submit`. */
   readonly isPoolJob?: true;
 }
 
 type SandboxHint = readonly [RegExp, string];
 
+const noUnixSockets = 'which has no Unix sockets under Landlock. Install bubblewrap on the nodes, or use TCP';
 const withoutNetwork: readonly SandboxHint[] = [
+  [/\bEAFNOSUPPORT \//, noUnixSockets],
   [
     /\b(ENETUNREACH|EAI_AGAIN|ENOTFOUND|ECONNREFUSED|EAFNOSUPPORT|fetch failed)\b/,
     'which has no network without the option network: true, and whose localhost is the node that runs the code',
@@ -23,7 +27,7 @@ const withoutNetwork: readonly SandboxHint[] = [
 ];
 const withNetwork: readonly SandboxHint[] = [
   [/\bECONNREFUSED (127\.|::1\b)/, 'whose localhost is the node that runs the code'],
-  [/\bEAFNOSUPPORT\b/, 'which has no Unix sockets under Landlock. Install bubblewrap on the nodes, or use TCP'],
+  [/\bEAFNOSUPPORT\b/, noUnixSockets],
 ];
 
 const fileHints: readonly SandboxHint[] = [
@@ -81,6 +85,13 @@ export const describeWithCauses = ({ message, thrown = [] }: Failure): string =>
 
 /** Adds the hint of {@link findHint} to the failure of a job or an item. */
 export function explainFailure(failure: Failure, facts: CodeFacts): Failure {
+  const explained = explainCause(failure, facts);
+  if (!facts.hasNoRetry || !['ITEM_CRASHED', 'ITEM_TIMEOUT'].includes(failure.code)) return explained;
+  const hints = [explained.hint, 'set the option retries to run such an item again'];
+  return { ...explained, hint: hints.filter(Boolean).join('; ') };
+}
+
+function explainCause(failure: Failure, facts: CodeFacts): Failure {
   if (failure.limit !== undefined)
     return { ...failure, message: failure.limit.excess, hint: `raise the option ${failure.limit.option}` };
   const hint = findHint(describeWithCauses(failure), facts) ?? (failure.hint && nameOptions(failure.hint, failure));

@@ -104,10 +104,11 @@ export const isText = (code: Launch['code']): code is Script =>
 
 /** Returns what the hints for errors need to know. */
 export function describeCode({ code, options }: Pick<Launch, 'code' | 'options'>, isSandboxed: boolean): CodeFacts {
-  if (isText(code)) return {};
-  const sandbox = { isSandboxed, hasNetwork: options.network };
-  if (typeof code === 'function') return { functionGets: 'params', ...sandbox };
-  return { functionGets: isGenerated(code) && code.source !== undefined ? 'arguments' : undefined, ...sandbox };
+  const hasNoRetry = options.retries === 0;
+  if (isText(code)) return { hasNoRetry };
+  const common = { hasNoRetry, isSandboxed, hasNetwork: options.network };
+  if (typeof code === 'function') return { functionGets: 'params', ...common };
+  return { functionGets: isGenerated(code) && code.source !== undefined ? 'arguments' : undefined, ...common };
 }
 
 /** Returns the body of a submission that needs no file of this machine. @throws TypeError if the code or an option needs Node.js. */

@@ -26,10 +26,11 @@ describe('the hint for a failed sandbox job', () => {
   });
 
   it.each([
-    [true, 'install bubblewrap'],
-    [false, '--network'],
-  ])('explains a socket that Landlock refuses (network: %s)', (network, remedy) => {
-    const failure = { code: 'ITEM_RAISED', message: 'connect EAFNOSUPPORT /run/db.sock', traceback: 'at call' };
+    [true, '/run/db.sock', 'install bubblewrap'],
+    [false, '/run/db.sock', 'install bubblewrap'],
+    [false, '::1:80', '--network'],
+  ])('explains a socket that Landlock refuses (network: %s, %s)', (network, address, remedy) => {
+    const failure = { code: 'ITEM_RAISED', message: `connect EAFNOSUPPORT ${address}`, traceback: 'at call' };
     expect(formatSandboxHint({ items: { failed: 1 }, failure, network } as JobView).join()).toContain(remedy);
   });
 

@@ -20,7 +20,8 @@ export function formatSandboxHint(job: JobView): string[] {
 function findRemedy({ code, message }: Failure, hasNetwork: boolean): string {
   if (/(?:ENOENT|EROFS|No such file or directory|Read-only file system)[^']{0,80}'\//.test(message))
     return 'add --read FOLDER or --write FOLDER for a folder of the nodes, or --include FILE for a file of yours';
-  if (hasNetwork && /EAFNOSUPPORT|Address family not supported/.test(message))
+  // Without the network, only a path shows that the refused socket is a Unix socket.
+  if ((hasNetwork ? /EAFNOSUPPORT|Address family not supported/ : /EAFNOSUPPORT \//).test(message))
     return 'Landlock permits no Unix socket, so install bubblewrap on the nodes, or use TCP';
   // A module can be a package or a file of the user, and its package can have another name, such as Pillow for PIL.
   const module = /ModuleNotFoundError: No module named '(\w+)/.exec(message)?.[1];

@@ -3,6 +3,7 @@ import errno
 import unittest
 from unittest import mock
 
+from das_node._client.api.models import to_error
 from das_node._worker import hints
 
 
@@ -12,3 +13,7 @@ class HintTest(unittest.TestCase):
         self.assertEqual(hints.explain(error, str(error)), '')
         with mock.patch.object(hints, 'IS_SANDBOX', True):
             self.assertIn('install bubblewrap', hints.explain(error, str(error)))
+
+    def test_a_crash_and_a_timeout_name_retries(self):
+        for code, is_named in ('ITEM_CRASHED', True), ('ITEM_TIMEOUT', True), ('SCRIPT_IMPORT', False):
+            self.assertEqual('retries' in str(to_error({'code': code, 'message': 'it has ended'})), is_named)

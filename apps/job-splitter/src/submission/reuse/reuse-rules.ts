@@ -83,7 +83,8 @@ export function findObstacle({ spec: old, sealed }: JobRecord, spec: JobSpec): s
   if (differences.length === 0) return undefined;
   const obstacle = `job ${old.job} differs in ${differences.join(', and in ')}`;
   // The user has changed no option then, and may not expect the difference.
-  return differences.join() === surroundingsName ? `${obstacle} (das retry ${old.job} keeps its results)` : obstacle;
+  const remedy = `to keep its results, cancel this job and run das retry ${old.job}`;
+  return differences.join() === surroundingsName ? `${obstacle} (${remedy})` : obstacle;
 }
 
 /** Returns a note if the results can depend on data outside of the sandbox. */

@@ -127,7 +127,7 @@ export const createBystanderFailure = (item: number, cause = 'its process has en
   code: 'ITEM_CRASHED',
   message: `${nameItem(item)}: it had begun, but has no result, because ${cause}`.slice(0, limits.messageChars),
   annotations: [{ code: 'item', quote: `${nameItem(item)}: ` }],
-  hint: 'it may have had its effects, so only a retry runs it again; set retries to make that automatic',
+  hint: 'it may have had its effects, so only a retry runs it again; set or raise retries to make that automatic',
 });
 
 /** For a crash during which several items ran. Advice for the item that has caused it would mislead all others. */

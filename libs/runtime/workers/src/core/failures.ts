@@ -89,6 +89,7 @@ export function describeExit({ code, signal, isProtocolViolation }: Exit): strin
 
 function getExitHint({ signal, isProtocolViolation }: Exit): string {
   if (signal === 'SIGKILL') return 'use less memory per item, or check the system log of the node';
+  if (signal === 'SIGTERM') return 'another program, or the item itself, has stopped the worker';
   if (isProtocolViolation) return 'do not write to file descriptor 3: the worker uses it to communicate with the node';
   if (signal === null) return 'return from the function instead of ending the process';
   return 'a native extension may have failed';

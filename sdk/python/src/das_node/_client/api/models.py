@@ -97,9 +97,12 @@ def to_error(failure: Failure, kind: type[DasError] = WorkerCrashed, subject: st
     # The job of a session numbers its items across all calls, so the number would mislead.
     annotations = failure.get('annotations', ()) if kind is WorkerCrashed else ()
     message = reword(failure['message'], annotations, lambda one: '' if one['code'] == 'item' else None)
-    if kind is WorkerCrashed and failure['code'] == 'ITEM_TIMEOUT':
+    is_interrupted = kind is WorkerCrashed and failure['code'] in ('ITEM_CRASHED', 'ITEM_TIMEOUT')
+    if is_interrupted and failure['code'] == 'ITEM_TIMEOUT':
         kind = CallTimeout
     error = kind(subject + message, problem=failure)
+    if is_interrupted and not error.hint:
+        error.hint = 'set or raise retries to run such a call again'
     if failure.get('traceback'):
         error.__cause__ = RemoteTraceback(failure['traceback'])
     return error
