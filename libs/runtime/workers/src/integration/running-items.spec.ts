@@ -74,6 +74,7 @@ it.each(['a part', 'a place'])('a Python worker that runs %s dies of the SIGTERM
     const work = { job: 'j', part: 'p', attempt: 1, from: 1, base: 0, runningMax: 3 };
     return runtime.places.run(work, { sink: {} as WorkSink, onPrint }).end;
   };
-  const end = kind === 'a part' ? (await runPart(runtime, { ...mapRange(1, 3), overlap })).end : await runInPlace();
+  const part = { ...mapRange(1, 3), overlap };
+  const end = kind === 'a part' ? (await runPart(runtime, part)).end : await runInPlace();
   expect(end).toMatchObject({ kind: 'gone', exit: { signal: 'SIGTERM' } });
 });
