@@ -1,4 +1,4 @@
-// @tier ci
+// @tier release
 import { copyFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';

@@ -1,4 +1,4 @@
-// @tier ci
+// @tier release
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { readFile } from 'node:fs/promises';

@@ -1,4 +1,4 @@
-// @tier ci
+// @tier release
 // The six services run without the groups `workspace` and `launcher`, each from its own `main.js`. Only the clients come from the clone.
 import { chmodSync, cpSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-// @tier ci
+// @tier release
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';

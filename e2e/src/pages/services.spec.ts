@@ -1,4 +1,4 @@
-// @tier ci
+// @tier release
 import { needs } from '@das/testing/run';
 import { readTitle, findProcesses, listDescendants, signalAll } from '../support/processes.js';
 import { machineForTests } from './machine.js';

@@ -1,4 +1,4 @@
-// @tier ci
+// @tier release
 import { needs } from '@das/testing/run';
 import { writeFiles } from '../support/harness.js';
 import { machineForTests } from './machine.js';

@@ -1,4 +1,4 @@
-// @tier ci
+// @tier release
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { monitorEventLoopDelay } from 'node:perf_hooks';

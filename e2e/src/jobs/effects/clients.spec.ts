@@ -1,4 +1,4 @@
-// @tier ci
+// @tier release
 import { createTestFolder } from '@das/testing/folder';
 import { Project } from '../../client/project.js';
 import { pythonClusterForTests, pythons, runChecked } from '../../python/pytest.js';
