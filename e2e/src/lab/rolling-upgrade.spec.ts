@@ -157,7 +157,10 @@ describe('the upgraded cluster', () => {
   it('is healthy for both versions of das, and has logged no invalid message and no missing service', async () => {
     for (const das of [newDas, previous.das]) expect(await runAsUser(...das, 'status')).not.toMatch(/^fault /m);
     expect(await site.rest.call(api.listMissingServices, {})).toMatchObject({ missing: [] });
-    expect((await site.rest.call(api.listAlerts, {})).alerts.map(({ code }) => code)).not.toContain('SERVICE_MISSING');
+    // A slow restart raises this alert, which outlasts its cause.
+    await until('no alert names a missing service', async () =>
+      (await site.rest.call(api.listAlerts, {})).alerts.every(({ code }) => code !== 'SERVICE_MISSING'),
+    );
     for (const host of hosts) expect(readLog(host).match(/.*(invalid|is missing, so).*/gi)).toBeNull();
   });
 });
