@@ -4,6 +4,7 @@
 // `node bench/speedup.mjs [--rounds 3] [--items 1200] [--cpu-ms 15]` writes the figures to bench/results/speedup.json, and
 // draws docs/images/speedup.svg. With `--bus mqtt`, the nodes use mosquitto, and the only output file is bench/results/speedup-mqtt.json.
 // With other items, nodes or CPU times, it writes no file. It fails if a speed-up is below 0.7·N.
+// To measure an installed package, set DAS_NODE_PROGRAM to its `dist/node.js`.
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -4,4 +4,4 @@ import { writeFileSync } from 'node:fs';
 
 const group = process.env.DAS_BENCH_CGROUP;
 if (group) writeFileSync(`${group}/cgroup.procs`, String(process.pid));
-await import('../../dist/node.js');
+await import(String(process.env.DAS_NODE_PROGRAM));
