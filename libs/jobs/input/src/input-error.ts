@@ -8,3 +8,9 @@ export class InputError extends Error {
     this.name = 'InputError';
   }
 }
+
+/** Returns the error for a `skipRows` that leaves nothing of a table. A job without items would hide the mistake. */
+export const createSkipError = (name: string, skipRows: number): InputError =>
+  new InputError(`${name} has no rows below row ${skipRows}`, {
+    hint: 'use --set skip-rows with the number of rows above the table',
+  });

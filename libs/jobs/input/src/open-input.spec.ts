@@ -70,6 +70,27 @@ describe('an opened input', () => {
   });
 });
 
+describe('an input that would lose its rows', () => {
+  it.each([2, 3, 50])('is refused with a skipRows of %i for two rows', (skipRows) =>
+    expect(readFiles({ 'a.csv': 'id,name\n1,Ann\n\n' }, { skipRows })).rejects.toMatchObject({
+      message: `a.csv has no rows below row ${skipRows}`,
+      details: { hint: expect.stringContaining('skip-rows') },
+    }),
+  );
+
+  it('has no items if it was empty before', async () =>
+    expect((await readFiles({ 'a.csv': '' }, { skipRows: 2 })).items).toEqual([]));
+
+  it.each(['id,name\n1,Ann\n', ''])('is refused if it has the name of a workbook and the text %j', (content) =>
+    expect(readFiles({ 'a.XLSX': content })).rejects.toThrow('a.XLSX is not a workbook'),
+  );
+
+  it('is read despite that name if the format is given', async () =>
+    expect((await readFiles({ 'a.xlsx': 'id,name\n1,Ann\n' }, { format: 'csv' })).items).toEqual([
+      { id: '1', name: 'Ann' },
+    ]));
+});
+
 describe('the elements of a JSON array', () => {
   const split = (json: string): Promise<string> => read(splitArray('x', chunks(Buffer.from(json), 2)));
 

@@ -11,7 +11,7 @@ import {
 import { quoteWord } from './core/shell-word.js';
 import type { FormatOptions } from './core/table-dialect.js';
 import { parseEncoding, skipLines, toUtf8 } from './decode-text.js';
-import { InputError } from './input-error.js';
+import { InputError, createSkipError } from './input-error.js';
 import { type Peeked, peek } from './peek.js';
 
 type Bytes = AsyncIterable<Uint8Array>;
@@ -28,7 +28,7 @@ export interface OpenedInput extends FileHead {
 /** Maximum number of bytes at the beginning of an input that are read to detect its format. */
 export const headBytesMax = 64 * 1024;
 
-interface OpenOptions extends Pick<FormatOptions, 'encoding' | 'skipRows'> {
+interface OpenOptions extends Partial<Pick<FormatOptions, 'format' | 'encoding' | 'skipRows'>> {
   /** True if the head can end after the first line. */
   readonly isLive?: boolean | undefined;
 }
@@ -41,7 +41,7 @@ interface OpenOptions extends Pick<FormatOptions, 'encoding' | 'skipRows'> {
 export async function openInput(
   name: string,
   source: Bytes,
-  { isLive = false, ...options }: OpenOptions = {},
+  { isLive = false, format = 'auto', ...options }: OpenOptions = {},
   allowance = createGrowthAllowance(),
 ): Promise<OpenedInput> {
   const opened: Peeked[] = [];
@@ -61,10 +61,17 @@ export async function openInput(
     const marked = readByteOrderMark(raw.head);
     const encoding = marked ?? parseEncoding(options.encoding ?? 'utf-8');
     checkText(name, raw.head, encoding);
+    if (format === 'auto' && workbookName.test(name))
+      throw new InputError(`${name} is not a workbook, but text or empty`, {
+        hint: 'save it again as .xlsx, or name the format of the text, for example --format csv',
+      });
     const utf8 = toUtf8(name, raw.bytes, encoding);
     const { head, isWhole, bytes } = await open(options.skipRows ? skipLines(utf8, options.skipRows) : utf8);
+    const text = Buffer.from(head).toString();
+    if (options.skipRows && raw.head.length > 0 && isWhole && text.trim() === '')
+      throw createSkipError(name, options.skipRows);
     const isPlainUtf8 = marked === undefined && encoding === 'utf-8';
-    return { name, head: Buffer.from(head).toString(), isWhole, isPlainUtf8, bytes, close };
+    return { name, head: text, isWhole, isPlainUtf8, bytes, close };
   } catch (error) {
     close();
     throw error;
@@ -85,9 +92,11 @@ const formatUnpackHint = (name: string, compression: Compression): string =>
 
 const toLatin1 = (head: Uint8Array, bytes?: number): string => Buffer.from(head).toString('latin1', 0, bytes);
 
+const workbookName = /\.xls[xm]$/i;
+
 const isWorkbook = (name: string, head: Uint8Array): boolean =>
   detectCompression(head) === 'zip' &&
-  (/\.xls[xm]$/i.test(name) || /\[Content_Types\]\.xml|xl\/(?:workbook|worksheets|_rels)/.test(toLatin1(head)));
+  (workbookName.test(name) || /\[Content_Types\]\.xml|xl\/(?:workbook|worksheets|_rels)/.test(toLatin1(head)));
 
 /** @throws InputError that names the format of the file. */
 function checkText(name: string, head: Uint8Array, encoding: string): void {

@@ -68,6 +68,11 @@ describe('a workbook', () => {
     expect(await read(file, { skipRows: 2 })).toEqual(items);
   });
 
+  it('is refused if the option skips all its rows', async () => {
+    await expect(read(createWorkbook({ a: table }), { skipRows: 2 })).rejects.toThrow('has no rows below row 2');
+    expect(await read(createWorkbook({ a: '' }), { skipRows: 2 })).toEqual([]);
+  });
+
   it('needs the name of a sheet only if several visible ones have data', async () => {
     expect(await read(createWorkbook({ empty: '', '.lists': toRows('x'), data: table }))).toEqual(items);
     const file = createWorkbook({ 'My notes': toRows('x'), Data: table });

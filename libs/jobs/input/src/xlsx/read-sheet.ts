@@ -4,7 +4,7 @@ import type { FormatOptions } from '../core/table-dialect.js';
 import { findLaterHeader, topRowsMax } from '../core/table-top.js';
 import type { Row } from '../csv-records.js';
 import { formatRows } from '../csv-rows.js';
-import { InputError } from '../input-error.js';
+import { InputError, createSkipError } from '../input-error.js';
 import type { OpenedInput } from '../open-input.js';
 import { checkHeaderRow } from '../table-header.js';
 import { Archive, createSizeError, workbookLimits } from './archive.js';
@@ -105,14 +105,18 @@ async function* checkRows(
   };
   let previous: number | undefined;
   let gaps = 0;
+  let hasRows = false;
+  const { skipRows = 0 } = options;
   for await (const rows of batches) {
-    for (const row of rows.filter(({ line }) => line > (options.skipRows ?? 0))) {
+    hasRows ||= rows.length > 0;
+    for (const row of rows.filter(({ line }) => line > skipRows)) {
       gaps += row.line - (previous ?? row.line - 1) - 1;
       previous = row.line;
       held.push(row);
     }
     yield width === undefined && held.length < topRowsMax ? [] : release();
   }
+  if (hasRows && previous === undefined) throw createSkipError(name, skipRows);
   yield release();
   if (width === 1) options.summary.addEmptyLines(gaps);
 }
