@@ -40,6 +40,6 @@ export const withWiderRetry = (failure: Failure, hadAllSlots: boolean): Failure 
   ...failure,
   retry: 'memory',
   ...(!hadAllSlots && {
-    hint: 'other items possibly used the memory of the node; with more --retries, the item is retried with more slots',
+    hint: 'other items possibly used the memory of the node; with more retries, the item is retried with more slots',
   }),
 });
