@@ -1,6 +1,6 @@
 # See docs/guides/cluster/kubernetes.md.
 
-# Required: the image of infra/Dockerfile, or one that is based on it. Example: registry.example.com/das-node:0.3.0
+# Required: the image of infra/Dockerfile, or one that is based on it. Example: registry.example.com/das-node:VERSION
 image: ''
 imagePullSecrets: []
 

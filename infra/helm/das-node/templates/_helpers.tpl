@@ -9,7 +9,7 @@
 {{- end }}
 
 {{- define "das.image" -}}
-{{ required "set `image` to the image of infra/Dockerfile, for example --set image=registry.example.com/das-node:0.3.0" .Values.image | quote }}
+{{ required "set `image` to the image of infra/Dockerfile, for example --set image=registry.example.com/das-node:VERSION" .Values.image | quote }}
 {{- end }}
 
 {{/* The fields that all pods share. Arguments: the root context, the component and its values. */}}
