@@ -25,6 +25,12 @@ export function isPollDue(scheduler: SchedulerState): boolean {
   return true;
 }
 
+/** An overdue job starts no item, and nothing announces the renewal of its lease. So it must not wait for a rare poll. */
+export const readOverdueJobs = ({ assigner, epoch, loading }: SchedulerState): SchedulerEffect[] =>
+  [...assigner.jobs.active]
+    .filter(([job, { record }]) => record.isOverdue === true && !loading.has(job))
+    .map(([job]) => ({ kind: 'readJob', read: { epoch, job, polled: false } }));
+
 /** Starts a poll unless one is already running. */
 export function startPoll(scheduler: SchedulerState): SchedulerEffect[] {
   if (scheduler.polling !== undefined || scheduler.isResting) return [];

@@ -16,6 +16,7 @@ import {
   startPoll,
   onReadFailed,
   postponeRead,
+  readOverdueJobs,
   resumePoll,
   wakeJobs,
 } from './scheduler-reads.js';
@@ -76,7 +77,7 @@ function applyEvent(scheduler: SchedulerState, event: SchedulerEvent, now: numbe
       scheduler.trustedUntil = event.until;
       return [];
     case 'poll':
-      return isPollDue(scheduler) ? startPoll(scheduler) : [];
+      return isPollDue(scheduler) ? startPoll(scheduler) : readOverdueJobs(scheduler);
     case 'wakeDue':
       return wakeJobs(scheduler);
     case 'jobsWoken':

@@ -159,6 +159,8 @@ export const findNextPending = (job: TrackedJob): TrackedPart | undefined => job
 /** Returns whether the state of the job, its `concurrency` and its rate permit another attempt. */
 export function mayStartAttempt(job: TrackedJob, now: number): boolean {
   if (job.reads.isReloading || job.advancing || job.storeErrors.isPaused(now) || isHalted(job)) return false;
+  // After an outage, the client may have told its callers that their calls have failed. They must not run afterwards.
+  if (job.record.isOverdue === true) return false;
   if (job.startAt > now || job.pausedUntil > now) return false;
   if (job.attempts.hasUnnumbered && needsJobSlots(job)) return false;
   return !job.stop.isWaiting && job.attempts.count < getAttemptsMax(job);
