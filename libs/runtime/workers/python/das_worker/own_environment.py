@@ -86,8 +86,8 @@ def check_unchanged(head: ScriptHead, script: object) -> None:
         if os.path.exists(path) and os.stat(path).st_ctime * 1000 >= own['codeAt'] + 1:
             raise ImportError(
                 '%s has changed since this job began, so a new worker would run another version of the code. '
-                'To continue the job with the new version, run das retry. To prevent this, deploy into a new folder'
-                % path
+                'To continue the job with the new version, run das retry, with --script if the script has changed too. '
+                'To prevent this, deploy into a new folder' % path
             )
 
 
