@@ -78,4 +78,35 @@ describe('a pool on the cluster of this machine', () => {
       await project.run(['das', 'down'], env);
     }
   }, 300_000);
+
+  const outage = `
+    import { execFileSync } from 'node:child_process';
+    import { once } from 'node:events';
+    import { createServer } from 'node:http';
+    import { setTimeout as pause } from 'node:timers/promises';
+    import { connect } from '@das-node/client';
+    let effects = 0;
+    // The server never replies, so the call is still running when the cluster stops.
+    const server = createServer(() => (effects += 1)).listen(0, '127.0.0.1');
+    await once(server, 'listening');
+    const charge = (port) => fetch('http://127.0.0.1:' + port);
+    const pool = (await connect()).pool(charge, { sandbox: true, network: true, env: [] });
+    const call = pool.run(server.address().port).catch((error) => error.name);
+    await once(server, 'request');
+    execFileSync('das', ['down']);
+    const refusal = await call;
+    execFileSync('das', ['up', '--detach']);
+    while (!execFileSync('das', ['jobs', '--all']).includes('cancelled')) await pause(1000);
+    console.log(refusal, effects);
+    process.exit();`;
+
+  it('does not run a call after an outage in which it has failed', async () => {
+    const env = { PATH: addDasToPath(project.folder), DAS_HOME: join(createTestFolder(), 'home') };
+    await writeFiles(project.folder, { 'outage.js': outage });
+    try {
+      expect(await project.run(['node', 'outage.js'], env)).toBe('NoClusterError 1\n');
+    } finally {
+      await project.run(['das', 'down'], env);
+    }
+  }, 300_000);
 });
