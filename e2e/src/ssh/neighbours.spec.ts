@@ -25,7 +25,9 @@ describe('two hosts with one home', () => {
     await until('each host runs an item of each laptop', async () => held.list().length === 4, 280_000);
 
     expect(await held.releaseUntil(jobs)).toMatchObject([{ stdout: 'ada\n'.repeat(4) }, { stdout: 'amy\n'.repeat(4) }]);
-    expect(await listPrograms()).toHaveLength(3);
+    // The laptop's own Node.js is tried first. If it needs a library that the host lacks, such as libatomic, a portable build follows.
+    const others = (await listPrograms()).filter((name) => name !== `node-${process.version}-${process.arch}`);
+    expect(others.join(' ')).toMatch(/^das-\S+ (node-\S+ )?python-\S+$/);
   }, 420_000);
 
   it('keep an old build as long as a node uses it', async () => {
