@@ -1,5 +1,6 @@
 import { pipeline } from 'node:stream/promises';
 import { createGunzip } from 'node:zlib';
+import { isBlank } from './core/choose-format.js';
 import type { FileHead } from './core/detect-format.js';
 import {
   type Compression,
@@ -67,11 +68,10 @@ export async function openInput(
       });
     const utf8 = toUtf8(name, raw.bytes, encoding);
     const { head, isWhole, bytes } = await open(options.skipRows ? skipLines(utf8, options.skipRows) : utf8);
-    const text = Buffer.from(head).toString();
-    if (options.skipRows && raw.head.length > 0 && isWhole && text.trim() === '')
-      throw createSkipError(name, options.skipRows);
+    const file = { name, head: Buffer.from(head).toString(), isWhole };
+    if (options.skipRows && raw.head.length > 0 && isBlank(file)) throw createSkipError(name, options.skipRows);
     const isPlainUtf8 = marked === undefined && encoding === 'utf-8';
-    return { name, head: text, isWhole, isPlainUtf8, bytes, close };
+    return { ...file, isPlainUtf8, bytes, close };
   } catch (error) {
     close();
     throw error;

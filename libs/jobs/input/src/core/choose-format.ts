@@ -15,7 +15,8 @@ export interface FileFormat {
   readonly isGuess: boolean;
 }
 
-const isBlank = ({ head, isWhole }: FileHead): boolean => isWhole && head.trim() === '';
+/** Returns whether a file has only white space. */
+export const isBlank = ({ head, isWhole }: FileHead): boolean => isWhole && head.trim() === '';
 
 /** Chooses the format of an input from its first files. Prefers a format that fits all of them. */
 export function chooseFormat(first: readonly FileHead[]): Choice {
