@@ -11,7 +11,7 @@ const overdue = { ...renewed, isOverdue: true };
 const { job } = renewed.spec;
 
 describe('an open job whose lease has run out during an outage', () => {
-  it('starts no item until its client is back, who may have reported the items as failed', () => {
+  it('starts no item until its client has renewed the lease', () => {
     const cluster = Scenario.withNode(2);
     expect(cluster.load(overdue).attempts).toEqual([]);
     expect(cluster.wait(1_000).sendHeartbeat('node-1', 2).attempts).toEqual([]);

@@ -159,7 +159,7 @@ export const findNextPending = (job: TrackedJob): TrackedPart | undefined => job
 /** Returns whether the state of the job, its `concurrency` and its rate permit another attempt. */
 export function mayStartAttempt(job: TrackedJob, now: number): boolean {
   if (job.reads.isReloading || job.advancing || job.storeErrors.isPaused(now) || isHalted(job)) return false;
-  // After an outage, the client may have told its callers that their calls have failed. They must not run afterwards.
+  // The client may have reported these items as failed during an outage, so they must not start before it is back.
   if (job.record.isOverdue === true) return false;
   if (job.startAt > now || job.pausedUntil > now) return false;
   if (job.attempts.hasUnnumbered && needsJobSlots(job)) return false;
