@@ -53,6 +53,8 @@ async function openPgBoss() {
   const boss = new PgBoss({ connectionString, useListenNotify: true });
   const name = `queue-${Date.now()}`;
   const results = new Results();
+  // It replaces a lost connection, but an error without a listener would end the whole run.
+  boss.on('error', (error) => console.error(`pg-boss: ${error.message}`));
   await boss.start();
   await boss.createQueue(name, { notify: true });
   const options = { batchSize: atOnce / 4, localConcurrency: 4, pollingIntervalSeconds: 0.5, burstWhenBatchFull: true };
