@@ -15,7 +15,9 @@ describe('an open job whose lease has run out during an outage', () => {
     const cluster = Scenario.withNode(2);
     expect(cluster.load(overdue).attempts).toEqual([]);
     expect(cluster.wait(1_000).sendHeartbeat('node-1', 2).attempts).toEqual([]);
-    expect(listWaiting(cluster.state, cluster.now, 0).flatMap(({ waiting }) => waiting ?? [])).toEqual([]);
+    expect(listWaiting(cluster.state, cluster.now, 0)).toEqual([
+      { job, waiting: { code: 'input', text: 'Its client has been silent for too long.' } },
+    ]);
     expect(cluster.load(renewed).attempts).toHaveLength(2);
   });
 

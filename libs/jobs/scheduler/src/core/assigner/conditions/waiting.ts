@@ -80,8 +80,9 @@ function findReason(state: AssignerState, job: TrackedJob, context: WaitingConte
   const { now, epochMs } = context;
   if (job.storeErrors.isPaused(now))
     return { code: 'store', text: 'The database does not accept changes to this job.' };
-  if (job.reads.isReloading || job.advancing || isHalted(job) || job.record.isOverdue === true) return undefined;
+  if (job.reads.isReloading || job.advancing || isHalted(job)) return undefined;
   const { record, attempts } = job;
+  if (record.isOverdue === true) return { code: 'input', text: 'Its client has been silent for too long.' };
   if (getAttemptsMax(job) === 0) return explainPause(record.spec.job);
   if (job.startAt > now) return explainDelay(record.startAt ?? epochMs + job.startAt - now);
   const special = job.extension?.explainWaiting('job', now);
