@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { readJobId, runDasWith, startProgram } from '../support/command-line.js';
-import { clusterForTests, dasProgram, until } from '../support/harness.js';
+import { clusterForTests, dasProgram, until, writeFiles } from '../support/harness.js';
 
 describe('the failures of a workspace job', () => {
   const home = createTestFolder();
@@ -27,6 +27,32 @@ describe('the failures of a workspace job', () => {
     await runOnce('echo {} >> explicit; exit 3', '--retries', '2');
     expect(countLines('plain')).toBe(2);
     expect(countLines('explicit')).toBe(2);
+  });
+
+  it.each([
+    ['job.py', 'rate.py', 'RATE = #', 'import rate\ndef map(n): return [#, rate.RATE]'],
+    ['job.mjs', 'rate.mjs', 'export default #', "import rate from './rate.mjs'; export const map = () => [#, rate]"],
+  ])('never make a retry of %s mix its old text with a new module', async (script, module, moduleText, scriptText) => {
+    const save = (name: string, text: string, version: string) =>
+      writeFiles(home, { [name]: text.replace('#', version) });
+    const retryAll = (...flags: string[]) => das('retry', 'last', '--all', ...flags);
+    await save(module, moduleText, '1');
+    await save(script, scriptText, '1');
+    await das('run', script, '--range', '0:1');
+
+    await save(module, moduleText, '2');
+    await save(script, scriptText, '1');
+    expect((await retryAll()).stdout).toBe('[1,2]\n');
+
+    await save(script, scriptText, '2');
+    expect(await retryAll()).toMatchObject({ stdout: '[1,2]\n', stderr: expect.stringContaining('give --script') });
+
+    await save(module, moduleText, '3');
+    for (const mixed of [await retryAll(), await retryAll()]) {
+      expect(mixed).toMatchObject({ code: 1, stdout: '' });
+      expect(mixed.stderr).toContain(`${module} has changed since this job`);
+    }
+    expect((await retryAll('--script', script)).stdout).toBe('[2,3]\n');
   });
 
   it.each([

@@ -13,7 +13,8 @@ export function checkUnchanged(paths, folders, codeAt) {
   if (changed === undefined) return;
   throw new Error(
     `${changed} has changed since this job or pool began, so a new worker would run another version of the code. ` +
-      'Open a new pool, or continue the job with the new version by a retry. To prevent this, deploy into a new folder, or use a sandbox',
+      'Open a new pool, or continue the job with the new version by a retry (das retry needs --script if the script has changed too). ' +
+      'To prevent this, deploy into a new folder, or use a sandbox',
   );
 }
 

@@ -94,6 +94,8 @@ export interface LocalJobRecord {
   /** The folder to which `code.filename` is relative. Omitted for shell text, for words and for a bundle. */
   readonly codeFolder?: string | undefined;
   readonly code: ManifestCode;
+  /** The time at which `code` was last known to be current (ms since 1970). No worker starts with a module that has changed since. */
+  readonly codeAt?: number | undefined;
   /** The parameters as the person has given them, before the script declares their types and defaults. */
   readonly params: Readonly<Record<string, unknown>>;
   /** Omitted unless the code is shell text. */
@@ -120,8 +122,6 @@ export interface WorkspaceManifest extends LocalJobRecord {
   readonly interpreter?: string | undefined;
   /** The options with which the interpreter starts, such as `-O`. */
   readonly interpreterFlags?: readonly string[] | undefined;
-  /** The time of the submission, or at which its pool was opened (ms since 1970). No worker starts with a module that has changed since. */
-  readonly codeAt?: number | undefined;
   /** Replaces `sys.path` of a Python worker. */
   readonly modulePath?: readonly string[] | undefined;
   /** The complete environment of the submitter. `selectJobVariables` returns the part that workers get. */

@@ -21,6 +21,7 @@ export const localJobRecordSchema = z.object({
     digest: z.string(),
     command: z.object({ run, words, once, stdin, values }).optional(),
   }),
+  codeAt: z.number().optional(),
   params: z.record(z.string(), z.unknown()),
   shellText: z.string().optional(),
   series: z
@@ -83,7 +84,6 @@ export const manifestSchema = localJobRecordSchema.extend({
   interpreter: path.optional(),
   interpreterFlags: z.array(z.string()).optional(),
   programs: z.array(z.string()).optional(),
-  codeAt: z.number().optional(),
   modulePath: z.array(z.string()).optional(),
   variables: z.record(z.string(), z.string()),
   timeZone: z.string().optional(),
