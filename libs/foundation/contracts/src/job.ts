@@ -293,6 +293,7 @@ export const jobRecordSchema = z.object({
     .describe('for the leader: the unfinished job before this one in the line of a tenant'),
   isUnreadable: z.boolean().optional().describe('`spec` is a placeholder for lists, and `failure` has the reason'),
   isOverdue: z.boolean().optional().describe('the lease or the idle time of an open job has run out'),
+  isLeaseOver: z.boolean().optional().describe('its lease has run out, so no item starts before a renewal'),
   finishedAt: z.number().optional(),
 });
 export type JobRecord = z.infer<typeof jobRecordSchema>;

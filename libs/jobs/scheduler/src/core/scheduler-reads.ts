@@ -25,10 +25,11 @@ export function isPollDue(scheduler: SchedulerState): boolean {
   return true;
 }
 
-/** An overdue job starts no item, and nothing announces the renewal of its lease. So it must not wait for a rare poll. */
+/** A job without a lease starts no item, and nothing announces its renewal. So it must not wait for a rare poll. */
 export const readOverdueJobs = ({ assigner, epoch, loading }: SchedulerState): SchedulerEffect[] =>
   [...assigner.jobs.active]
-    .filter(([job, { record }]) => record.isOverdue === true && !loading.has(job))
+    .filter(([job, { record }]) => record.isLeaseOver === true && !loading.has(job))
+    .slice(0, polledJobsPerTick)
     .map(([job]) => ({ kind: 'readJob', read: { epoch, job, polled: false } }));
 
 /** Starts a poll unless one is already running. */

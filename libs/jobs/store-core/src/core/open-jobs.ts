@@ -29,9 +29,12 @@ export function decideExpiry(job: OpenTimes, now: number): ReplyOf<typeof expire
   return !job.sealed && now - job.addedAt >= job.openInput.idleMs ? 'sealed' : 'same';
 }
 
-/** Returns the field of a record that tells the leader to request the expiry. */
-export const getOverdue = (job: OpenTimes, now: number): Pick<JobRecord, 'isOverdue'> =>
-  decideExpiry(job, now) === 'same' ? {} : { isOverdue: true };
+/** Returns the fields of a record that tell the leader to request the expiry, and whether to hold the items back until then. */
+export function getOverdue(job: OpenTimes, now: number): Pick<JobRecord, 'isOverdue' | 'isLeaseOver'> {
+  return { same: {}, sealed: { isOverdue: true }, cancelled: { isOverdue: true, isLeaseOver: true } }[
+    decideExpiry(job, now)
+  ];
+}
 
 /** Returns the reason for the cancellation of a job whose lease has run out. */
 export const createLeaseFailure = ({ leaseMs }: OpenInput): Failure => ({

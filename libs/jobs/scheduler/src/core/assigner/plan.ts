@@ -204,7 +204,7 @@ function fillSlots(
 function resend(state: AssignerState, planned: Plan): void {
   for (const live of state.outbox.resend.splice(0)) {
     const job = state.jobs.get(live.ref.job);
-    if (job === undefined || isBeingRead(job, live) || job.stop.isWaiting) continue;
+    if (job === undefined || isBeingRead(job, live) || job.stop.isWaiting || job.record.isLeaseOver === true) continue;
     const part = job.parts.get(live.ref.part);
     const node = state.nodes.get(live.node);
     if (node === undefined || part?.live.get(live.ref.attempt) !== live) continue;

@@ -110,7 +110,7 @@ export function openJobRules(setup: () => Promise<Scenario>): void {
         await renew();
       }
       await s.locks?.pass(0.6 * open.leaseMs);
-      expect((await s.store.loadJobs({ job })).jobs[0]?.record.isOverdue).toBe(true);
+      expect((await s.store.loadJobs({ job })).jobs[0]?.record).toMatchObject({ isOverdue: true, isLeaseOver: true });
       expect(await expire(s, job)).toBe('cancelled');
       expect(await expire(s, job)).toBe('same');
     });
@@ -123,6 +123,7 @@ export function openJobRules(setup: () => Promise<Scenario>): void {
       for (const outcome of ['same', 'sealed', 'same']) {
         await s.locks?.pass(0.6 * open.idleMs);
         await s.store.renewJob({ job });
+        expect((await s.store.loadJobs({ job })).jobs[0]?.record.isLeaseOver).toBeUndefined();
         expect(await expire(s, job)).toBe(outcome);
       }
       expect((await add(s, job, 1, 2)).outcome).toBe('closed');

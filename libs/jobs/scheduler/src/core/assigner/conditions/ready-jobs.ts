@@ -160,7 +160,7 @@ export const findNextPending = (job: TrackedJob): TrackedPart | undefined => job
 export function mayStartAttempt(job: TrackedJob, now: number): boolean {
   if (job.reads.isReloading || job.advancing || job.storeErrors.isPaused(now) || isHalted(job)) return false;
   // The client may have reported these items as failed during an outage, so they must not start before it is back.
-  if (job.record.isOverdue === true) return false;
+  if (job.record.isLeaseOver === true) return false;
   if (job.startAt > now || job.pausedUntil > now) return false;
   if (job.attempts.hasUnnumbered && needsJobSlots(job)) return false;
   return !job.stop.isWaiting && job.attempts.count < getAttemptsMax(job);

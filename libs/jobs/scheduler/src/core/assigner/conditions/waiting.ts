@@ -82,7 +82,7 @@ function findReason(state: AssignerState, job: TrackedJob, context: WaitingConte
     return { code: 'store', text: 'The database does not accept changes to this job.' };
   if (job.reads.isReloading || job.advancing || isHalted(job)) return undefined;
   const { record, attempts } = job;
-  if (record.isOverdue === true) return { code: 'input', text: 'Its client has been silent for too long.' };
+  if (record.isLeaseOver === true) return { code: 'input', text: 'Its client has been silent for too long.' };
   if (getAttemptsMax(job) === 0) return explainPause(record.spec.job);
   if (job.startAt > now) return explainDelay(record.startAt ?? epochMs + job.startAt - now);
   const special = job.extension?.explainWaiting('job', now);
