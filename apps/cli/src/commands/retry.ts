@@ -67,7 +67,7 @@ async function resubmit(context: Context, client: ClusterClient, job: JobView, p
   await checkOutputFolder(output, context.io);
   const kept = listKeptSources(old, program);
   const stored = isWorkspaceJob ? kept.filter(({ role }) => isFrozen(role, job, old)) : kept;
-  for (const note of await describeChanges(stored)) context.note(note);
+  for (const note of await describeChanges(stored, isWorkspaceJob)) context.note(note);
   const gnuOutput = await openGnuOutput(context, output, true);
   const fields = gnuOutput && prepareResubmission(gnuOutput, old, program, isWorkspaceJob);
   const { named } = plan.machines;

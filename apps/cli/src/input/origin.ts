@@ -166,12 +166,19 @@ const advice: Readonly<Record<Source['role'], string>> = {
   input: 'the old items; use das run for the new items, where --resume can keep the other results',
 };
 
+/** A workspace job has a copy of its script, but not of the modules. */
+const workspaceAdvice = {
+  ...advice,
+  script: 'the old script, and has no copy of its modules; give --script to use the new script',
+};
+
 /** Returns a note for each source that has changed since it was read. */
-export async function describeChanges(sources: readonly Source[]): Promise<string[]> {
+export async function describeChanges(sources: readonly Source[], isWorkspaceJob: boolean): Promise<string[]> {
   const notes: string[] = [];
+  const texts = isWorkspaceJob ? workspaceAdvice : advice;
   for (const source of sources)
     if (await hasChanged(source).catch(() => true))
-      notes.push(`${source.path} has changed since it was submitted, but the retry uses ${advice[source.role]}`);
+      notes.push(`${source.path} has changed since it was submitted, but the retry uses ${texts[source.role]}`);
   return notes;
 }
 

@@ -1,10 +1,8 @@
-import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { decodeExactly, decodeSource } from '@das/bundles';
 import {
   type CommandSpec,
+  type JobOptions,
   type Language,
   type NodeChoice,
   type Variables,
@@ -33,6 +31,7 @@ import type { Program } from '../input/program.js';
 import { suggestSimilarPath } from '../input/run-line/first-word.js';
 import { inheritTransfer } from '../plan/transfer.js';
 import type { ProcessIo } from '../process-io.js';
+import { recallCodeAt, toDigest } from './code-version.js';
 import type { Draft } from './mode.js';
 import { findLackingProgram, listNeededPrograms } from './needed-programs.js';
 
@@ -64,7 +63,10 @@ export async function createManifest(
   const given = (spec['env'] ?? {}) as Variables;
   const variables = { ...readShellVariables(io), ...given };
   const { code, codeFolder, shellText } = await describeProgram(program, earlier);
-  const codeAt = (program === undefined ? await findOutdatedAt(earlier) : undefined) ?? new SystemClock().now();
+  const codeAt =
+    program === undefined && earlier !== undefined
+      ? await recallCodeAt(earlier, (spec as JobOptions).origin)
+      : undefined;
   // Only the file service uses these paths, but a wrong line must stop the submission.
   readSavedIncludes(getUserFolder(io.env));
   const include = [...(earlier?.grants.include ?? []), ...included];
@@ -90,7 +92,7 @@ export async function createManifest(
     place: await readMachineFingerprint(folder).catch(({ code }: NodeJS.ErrnoException) => {
       throw new UsageError(`the folder of the job, ${folder}, cannot be opened (${code})`, {});
     }),
-    codeAt,
+    codeAt: codeAt ?? new SystemClock().now(),
     interpreter: findInterpreter(code.language, folder, variables),
     variables,
     timeZone: readTimeZone(variables),
@@ -156,21 +158,6 @@ async function describeProgram(
   const command = isCommand ? describeCommand(program.spec['command'], earlier?.code.command) : undefined;
   const shellText = command?.run === 'shell' ? text : undefined;
   return { code: { language, filename, digest, command }, codeFolder: program.folder, shellText };
-}
-
-const toDigest = (text: string): string => createHash('sha256').update(text).digest('hex');
-
-/**
- * A resubmission runs the stored text of a script, but reads its modules as they are now. If the script has been edited, newer modules belong
- * to its new text. So this returns the `codeAt` of the old job, with which the workers refuse them.
- */
-async function findOutdatedAt(earlier: LocalJobRecord | undefined): Promise<number | undefined> {
-  if (earlier?.codeFolder === undefined || earlier.code.command !== undefined) return undefined;
-  const { filename, language, digest } = earlier.code;
-  // A script that a program has given as text has no file.
-  const bytes = await readFile(join(earlier.codeFolder, filename)).catch(() => undefined);
-  const text = bytes && (await decodeSource(bytes, filename, language).catch(() => ''));
-  return text === undefined || toDigest(text) === digest ? undefined : earlier.codeAt;
 }
 
 /** As in the cluster, a corrected program keeps the arguments of the old one. */
