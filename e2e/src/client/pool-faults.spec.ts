@@ -91,7 +91,7 @@ describe('a pool on the cluster of this machine', () => {
     await once(server, 'listening');
     const charge = (port) => fetch('http://127.0.0.1:' + port);
     const pool = (await connect()).pool(charge, { sandbox: true, network: true, env: [] });
-    const call = pool.run(server.address().port).catch((error) => error.name);
+    const call = pool.run(server.address().port).catch((error) => error.name + ': ' + error.message);
     await once(server, 'request');
     execFileSync('das', ['down']);
     const refusal = await call;
@@ -104,7 +104,9 @@ describe('a pool on the cluster of this machine', () => {
     const env = { PATH: addDasToPath(project.folder), DAS_HOME: join(createTestFolder(), 'home') };
     await writeFiles(project.folder, { 'outage.js': outage });
     try {
-      expect(await project.run(['node', 'outage.js'], env)).toBe('NoClusterError 1\n');
+      expect(await project.run(['node', 'outage.js'], env)).toMatch(
+        /^NoClusterError: .*: [a-z]+ [^\n]*\)\nhint: the call may have run[^\n]* 1\n$/,
+      );
     } finally {
       await project.run(['das', 'down'], env);
     }

@@ -52,8 +52,10 @@ export function parseProblem(status: number, text: string): Problem {
 
 /** Returns the reason of a network error, which `fetch` stores in `cause`. */
 export function describeError(thrown: unknown): string {
-  const { cause, code } = thrown as { cause?: Error & { code?: string }; code?: string };
+  const { cause, code } = thrown as { cause?: Error & { code?: string | number }; code?: string | number };
   const known = cause?.code ?? code;
+  // A number, such as an exit code, explains nothing.
+  if (typeof known === 'number') return getErrorMessage(thrown);
   return known === 'ECONNREFUSED' ? 'connection refused' : (known ?? getErrorMessage(cause?.message ?? thrown));
 }
 

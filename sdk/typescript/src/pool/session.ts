@@ -1,4 +1,4 @@
-import { type CompletedItem, JobFeeder, followCompleted, hasCode } from '@das/api-client';
+import { type CompletedItem, JobFeeder, NoClusterError, followCompleted, hasCode } from '@das/api-client';
 import { type Failure, abortedItemsMax, api } from '@das/contracts';
 import { type Cancel, succeeds } from '@das/kernel';
 import type { Connection } from '../connection.js';
@@ -161,7 +161,8 @@ export class Session {
         // The callers learn of the error when their calls no longer run.
         await this.connection.abandon(this.job.id);
         await Promise.all(this.#deliveries);
-        for (const call of this.calls) call.reject(thrown);
+        const uncertain = explainOutage(thrown);
+        for (const call of this.calls) call.reject(call.isRepeat === true ? uncertain : thrown);
       }
     }
     this.#feeder.close(jobEnded);
@@ -232,3 +233,10 @@ export class Session {
 }
 
 const jobEnded = new Error('the job has ended');
+
+/** Returns the error for a call that the cluster may have received. */
+function explainOutage(thrown: unknown): unknown {
+  if (!(thrown instanceof NoClusterError)) return thrown;
+  const hint = 'the call may have run, so check its effects before you repeat it';
+  return new NoClusterError(`${thrown.message}\nhint: ${hint}`, { hint });
+}
