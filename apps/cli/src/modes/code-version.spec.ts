@@ -19,7 +19,9 @@ describe('recallCodeAt', () => {
 
   it('keeps the time of the old job after an edit, also if only its origin has that time', async () => {
     writeFileSync(path, 'new\n');
-    expect([await recall(2), await recall(2, origin), await recall(undefined, origin)]).toEqual([2, 2, 1]);
+    expect(await recall(2)).toBe(2);
+    expect(await recall(2, origin)).toBe(2);
+    expect(await recall(undefined, origin)).toBe(1);
   });
 
   it('ignores a script that was saved again with the same text', async () => {
@@ -34,6 +36,7 @@ describe('recallCodeAt', () => {
 
   it('counts a missing script as changed only if it came from a file', async () => {
     rmSync(path, { force: true });
-    expect([await recall(2, origin), await recall(2)]).toEqual([2, undefined]);
+    expect(await recall(2, origin)).toBe(2);
+    expect(await recall(2)).toBeUndefined();
   });
 });

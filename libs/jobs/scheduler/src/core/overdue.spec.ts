@@ -37,7 +37,11 @@ describe('an open job whose lease has run out during an outage', () => {
     [0, 'without', overdue],
   ])('gets %d resends of an attempt that never reached its node, %s a lease', (count, _, record) => {
     const cluster = Scenario.withNode(2);
-    const part = openPart('map', 0, 10, { state: 'assigned', lastAttempt: 1, live: [{ attempt: 1, node: 'node-1' }] });
+    const part = openPart('map', 0, 10, {
+      state: 'assigned',
+      lastAttempt: 1,
+      live: [{ attempt: 1, node: parseNodeId('node-1') }],
+    });
     cluster.load({ ...record, cut: 10 }, {}, [part]);
     expect(cluster.wait(3_000).sendHeartbeat('node-1', 2, []).sends).toHaveLength(count);
   });
