@@ -142,7 +142,7 @@ class WorkspaceMode(ClientTest):
         self.view['state'] = 'succeeded'
         job.wait()
         note = json.loads((self.manifests / 'ended' / self.view['workspace']).read_text())
-        fields = {'cluster', 'user', 'job', 'folder', 'codeFolder', 'code', 'params', 'grants', 'environment'}
+        fields = {'cluster', 'user', 'job', 'folder', 'codeFolder', 'code', 'codeAt', 'params', 'grants', 'environment'}
         self.assertEqual(set(note), fields)
         self.assertEqual(self.list_manifests(), [])
 
