@@ -1,4 +1,4 @@
-const release = '0.4.0';
+const release = '0.5.0';
 // oxlint-disable-next-line no-restricted-globals -- The loader of the bundles sets the commit, so a new commit changes no compiled file.
 const { dasCommit } = globalThis as { dasCommit?: string };
 
