@@ -1,14 +1,15 @@
 import { rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { sha256 } from '@das/bundles';
 import type { Origin } from '@das/contracts';
 import { createManifest } from '@das/local-workspaces/testing';
 import { createTestFolder } from '@das/testing/folder';
-import { recallCodeAt, toDigest } from './code-version.js';
+import { recallCodeAt } from './code-version.js';
 
 describe('recallCodeAt', () => {
   const codeFolder = createTestFolder();
   const path = join(codeFolder, 'job.py');
-  const code = { language: 'python' as const, filename: 'job.py', digest: toDigest('old\n') };
+  const code = { language: 'python' as const, filename: 'job.py', digest: sha256('old\n') };
   const origin: Origin = {
     client: 'me',
     folder: codeFolder,
@@ -29,7 +30,7 @@ describe('recallCodeAt', () => {
     expect(await recall(2, origin)).toBeUndefined();
   });
 
-  it('ignores a file that is older than the job, such as one whose line ends a client has converted', async () => {
+  it('ignores a file that is older than the job, even if the client has converted its CRLF to LF', async () => {
     writeFileSync(path, 'old\r\n');
     expect(await recall(Math.floor(statSync(path).ctimeMs))).toBeUndefined();
   });

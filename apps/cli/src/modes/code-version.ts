@@ -1,11 +1,8 @@
-import { createHash } from 'node:crypto';
 import { readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { decodeSource } from '@das/bundles';
+import { decodeSource, sha256 } from '@das/bundles';
 import type { Origin } from '@das/contracts';
 import type { LocalJobRecord } from '@das/local-workspaces';
-
-export const toDigest = (text: string): string => createHash('sha256').update(text).digest('hex');
 
 /**
  * A resubmission runs the stored text of a script, but reads its modules as they are now. If the script has been edited or removed, newer
@@ -19,7 +16,7 @@ export async function recallCodeAt(earlier: LocalJobRecord, origin: Origin | und
   try {
     if (Math.floor((await stat(path)).ctimeMs) <= codeAt) return undefined;
     const text = await decodeSource(await readFile(path), code.filename, code.language);
-    return toDigest(text) === code.digest ? undefined : codeAt;
+    return sha256(text) === code.digest ? undefined : codeAt;
   } catch {
     // A script that a program has given as text never had a file.
     return source && codeAt;

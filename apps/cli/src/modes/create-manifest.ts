@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { decodeExactly, decodeSource } from '@das/bundles';
+import { decodeExactly, decodeSource, sha256 } from '@das/bundles';
 import {
   type CommandSpec,
   type JobOptions,
@@ -31,7 +31,7 @@ import type { Program } from '../input/program.js';
 import { suggestSimilarPath } from '../input/run-line/first-word.js';
 import { inheritTransfer } from '../plan/transfer.js';
 import type { ProcessIo } from '../process-io.js';
-import { recallCodeAt, toDigest } from './code-version.js';
+import { recallCodeAt } from './code-version.js';
 import type { Draft } from './mode.js';
 import { findLackingProgram, listNeededPrograms } from './needed-programs.js';
 
@@ -154,7 +154,7 @@ async function describeProgram(
   const { filename, bytes = Buffer.of() } = program.code;
   const text = await decodeSource(Buffer.from(bytes), filename, language);
   const isCommand = hasTrait(language, 'runsCommand');
-  const digest = toDigest(isCommand ? withUnixLines(text) : text);
+  const digest = sha256(isCommand ? withUnixLines(text) : text);
   const command = isCommand ? describeCommand(program.spec['command'], earlier?.code.command) : undefined;
   const shellText = command?.run === 'shell' ? text : undefined;
   return { code: { language, filename, digest, command }, codeFolder: program.folder, shellText };
