@@ -67,6 +67,8 @@ export const projects = {
       'hyparquet-compressors',
       'hyparquet-writer',
       'fflate',
+      'iconv-lite',
+      'numfmt',
       'sax',
       'yauzl',
     ],

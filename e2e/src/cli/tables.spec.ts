@@ -38,6 +38,12 @@ it('a table from Excel returns in its form, with its failed rows and without for
   expect(JSON.parse(stdout)).toEqual({ id: '007', price: '5 €', sum: '=1+1', $error: null });
 });
 
+it('a number of a workbook is a number in the workbook of results', async () => {
+  await das('run', 'show.py', '--grid', 'price=12.5,3', '-o', 'prices.xlsx');
+  await das('run', 'show.py', '--input', 'prices.xlsx', '-o', 'again.xlsx');
+  expect(await readFile(join(folder, 'again.xlsx'))).toEqual(await readFile(join(folder, 'prices.xlsx')));
+});
+
 it('the table of a cancelled job counts the items that are missing', async () => {
   const words = ['--range', '0:3', '--detach', '--sandbox', '--command', 'sleep 600'];
   const job = (await das('run', ...words)).stdout.trim();

@@ -1,6 +1,6 @@
 import { Inject, Injectable } from '@nestjs/common';
-import { Fault, type InputKind, type JobRecord, limits, readItems } from '@das/contracts';
-import { peekTableForm } from '@das/input';
+import { Fault, type InputKind, type JobRecord, columnTypesMax, limits, readItems } from '@das/contracts';
+import { InputSummary, peekTableForm } from '@das/input';
 import type { Clock } from '@das/kernel';
 import { CLOCK } from '@das/platform';
 import { StoreClient } from '@das/store-client';
@@ -47,9 +47,15 @@ export class InputReaderService {
     const isText = given !== undefined && 'format' in given && given.format !== 'files';
     if (!isText || kind.kind !== 'blocks' || options.upload === undefined)
       return { ...(await this.openItems(draft, options)), kind };
-    const { files, form } = await peekTableForm(options.upload, { ...given, format: 'csv' });
-    const table = given.columnTypes === undefined ? form : { columnTypes: given.columnTypes };
-    return { ...(await this.openItems(draft, { ...options, upload: files })), kind: table ? { ...kind, table } : kind };
+    const { files, form, isWorkbook } = await peekTableForm(options.upload, { ...given, format: 'csv' });
+    const { summary = new InputSummary() } = options;
+    const { blocks, fields } = await this.openItems(draft, { ...options, summary, upload: files });
+    // The types of a workbook's columns are known with its first items.
+    const all = isWorkbook === true && blocks !== undefined ? (await peekItems(blocks)).blocks : blocks;
+    const ofSheet = summary.columnTypes?.filter(([name = '']) => name.length <= 200).slice(0, columnTypesMax);
+    const columnTypes = given.columnTypes ?? ofSheet;
+    const table = columnTypes === undefined ? form : { ...form, columnTypes };
+    return { blocks: all, fields, kind: table ? { ...kind, table } : kind };
   }
 
   private async openItems(

@@ -83,7 +83,7 @@ export const openInputSchema = z.strictObject({
 });
 export type OpenInput = z.infer<typeof openInputSchema>;
 
-/** The columns of a Parquet file with their types. The list is limited, because every assignment contains the specification of its job. */
+/** The columns of a Parquet file or a workbook with their types. The list is limited, because every assignment contains the specification of its job. */
 export const columnTypesMax = 2_000;
 export const columnTypesSchema = z
   .array(z.array(z.string().max(200)).length(2))

@@ -68,7 +68,7 @@ function readHeader(
       expected: 'a first row with the names of the columns',
       hint: 'use --header off to get each row as a list, or --header on if the first row contains the names',
     });
-  const names = first.map((field, at) => field || `column ${at + 1}`);
+  const names = first.map(nameColumn);
   checkNames(name, names);
   summary.addColumns(first.filter((field) => field !== '').map(decode));
   const keys = names.map((field) => `${JSON.stringify(field)}:`);
@@ -80,6 +80,9 @@ function readHeader(
     return `{${members.filter((member) => member !== '').join(',')}}`;
   };
 }
+
+/** Returns the name of a column that is counted from 0. */
+export const nameColumn = (field: string, at: number): string => field || `column ${at + 1}`;
 
 const toTexts = (row: Row = []): string[] => row.map((field) => field ?? '');
 

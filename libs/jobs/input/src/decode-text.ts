@@ -10,23 +10,21 @@ const carriageReturn = 0x0d;
 export const encodingHint =
   'name the encoding of the file, such as --encoding windows-1252 (Excel in Western Europe and America) or --encoding shift_jis (Japan)';
 
-/** Returns the standard name of an encoding. @throws InputError if it is unknown. */
-export function parseEncoding(label: string): string {
-  try {
-    return new TextDecoder(label).encoding;
-  } catch {
-    throw new InputError(`${JSON.stringify(label)} is not a known encoding`, { hint: encodingHint });
-  }
-}
+/** Returns whether an encoding is UTF-8. */
+export const isUtf8 = (encoding: string): boolean => /^utf-?8$/i.test(encoding);
 
-/** Yields the text as UTF-8, without a byte order mark. @throws InputError if it is not valid in another encoding than UTF-8. */
+/** Yields the text as UTF-8, without a byte order mark. @throws InputError if the encoding is unknown, or if the text does not fit it. */
 export async function* toUtf8(name: string, bytes: Bytes, encoding: string): AsyncGenerator<Uint8Array, void> {
   // Do not decode UTF-8. A decoder cannot say which line is invalid. So only remove the byte order mark.
-  if (encoding === 'utf-8') return yield* removeByteOrderMark(bytes);
-  const decoder = new TextDecoder(encoding, { fatal: true });
+  if (isUtf8(encoding)) return yield* removeByteOrderMark(bytes);
+  // Its tables would delay each command.
+  const { default: iconv } = await import('iconv-lite');
+  if (!iconv.encodingExists(encoding))
+    throw new InputError(`${JSON.stringify(encoding)} is not a known encoding`, { hint: encodingHint });
+  const decoder = iconv.getDecoder(encoding, { fatal: true });
   const decode = (chunk?: Uint8Array): Buffer => {
     try {
-      return Buffer.from(decoder.decode(chunk, { stream: chunk !== undefined }));
+      return Buffer.from((chunk === undefined ? decoder.end() : decoder.write(chunk)) ?? '');
     } catch {
       throw new InputError(`${name} is not valid ${encoding}`, { hint: encodingHint });
     }

@@ -11,7 +11,7 @@ import {
 } from './core/compression.js';
 import { quoteWord } from './core/shell-word.js';
 import type { FormatOptions } from './core/table-dialect.js';
-import { parseEncoding, skipLines, toUtf8 } from './decode-text.js';
+import { isUtf8, skipLines, toUtf8 } from './decode-text.js';
 import { InputError, createSkipError } from './input-error.js';
 import { type Peeked, peek } from './peek.js';
 
@@ -60,7 +60,7 @@ export async function openInput(
     if (isWorkbook(name, raw.head))
       return { name, head: '', isWhole: false, isWorkbook: true, isPlainUtf8: true, bytes: raw.bytes, close };
     const marked = readByteOrderMark(raw.head);
-    const encoding = marked ?? parseEncoding(options.encoding ?? 'utf-8');
+    const encoding = marked ?? options.encoding ?? 'utf-8';
     checkText(name, raw.head, encoding);
     if (format === 'auto' && workbookName.test(name))
       throw new InputError(`${name} is not a workbook, but text or empty`, {
@@ -70,7 +70,7 @@ export async function openInput(
     const { head, isWhole, bytes } = await open(options.skipRows ? skipLines(utf8, options.skipRows) : utf8);
     const file = { name, head: Buffer.from(head).toString(), isWhole };
     if (options.skipRows && raw.head.length > 0 && isBlank(file)) throw createSkipError(name, options.skipRows);
-    const isPlainUtf8 = marked === undefined && encoding === 'utf-8';
+    const isPlainUtf8 = marked === undefined && isUtf8(encoding);
     return { ...file, isPlainUtf8, bytes, close };
   } catch (error) {
     close();
@@ -92,7 +92,8 @@ const formatUnpackHint = (name: string, compression: Compression): string =>
 
 const toLatin1 = (head: Uint8Array, bytes?: number): string => Buffer.from(head).toString('latin1', 0, bytes);
 
-const workbookName = /\.xls[xm]$/i;
+/** Matches the name of a workbook. */
+export const workbookName = /\.xls[xm]$/i;
 
 const isWorkbook = (name: string, head: Uint8Array): boolean =>
   detectCompression(head) === 'zip' &&
@@ -116,7 +117,7 @@ function checkText(name: string, head: Uint8Array, encoding: string): void {
       expected: 'text, gzip or .xlsx',
       hint: `${formatUnpackHint(name, compression)}; ${formatFilesHint(name)}`,
     });
-  if (!head.includes(0) || encoding.startsWith('utf-16')) return;
+  if (!head.includes(0) || /^(?:utf-?(?:16|32)|ucs)/i.test(encoding)) return;
   const line = toLatin1(head, head.indexOf(0)).split('\n').length;
   throw new InputError(`${name} is not text: line ${line} has a NUL character`, {
     hint: `if it is UTF-16, use --encoding utf-16${head[0] === 0 ? 'be' : 'le'}; ${formatFilesHint(name)}`,

@@ -100,6 +100,10 @@ function toItemLines(file: OpenedInput, choice: InputFormat | Choice, options: R
   }
   if (file.isWorkbook === true)
     throw new InputError(`${file.name} is a workbook, but the format is ${options.format}`, { hint: 'omit --format' });
+  if (options.sheet !== undefined)
+    throw new InputError(`${file.name} is not a workbook, so it has no sheet ${JSON.stringify(options.sheet)}`, {
+      hint: 'omit --set sheet',
+    });
   const { format, isGuess } =
     typeof choice === 'string' ? { format: choice, isGuess: false } : unwrap(applyChoice(choice, file));
   options.summary.addFile(file.name, format);

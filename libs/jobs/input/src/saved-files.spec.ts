@@ -34,6 +34,20 @@ describe('a table as people save it', () => {
     for (const chunkBytes of [1, 1_000]) expect(await read(title + table, { skipRows, chunkBytes })).toEqual(items);
   });
 
+  it.each([
+    ['Export\n', 'Ann;Ulm;1,50 €\nBob;Hof;2,75 €\n'],
+    ['Export\n\n', 'Ann;1,50;Ulm\nBob;2,75;Hof\n'],
+    ['Export, May\n', 'Ann;Ulm;1,50\nBob;Hof;2\n'],
+    ['Export\n', 'Ann;Ulm;1,50 €\nBob;Hof;2,75 €\nEnd, at last\n'],
+  ])('with decimal commas gets the hint that keeps its first row: %j, %j', (title, rows) =>
+    expect(read(`${title}Name;Ort;Betrag\n${rows}`)).rejects.toMatchObject({
+      details: { hint: expect.stringContaining(`skip-rows=${title.split('\n').length - 1};`) },
+    }),
+  );
+
+  it('is refused with the name of a sheet', () =>
+    expect(read(table, { sheet: 'May' })).rejects.toThrow('has no sheet "May"'));
+
   it('is refused with a title also if it has no name, or if a command names a column', async () => {
     await expect(read(`Survey\n${table}`, {}, 'standard input')).rejects.toThrow('a title');
     const command = { readsLines: true, isNamedField: (field: string) => field === 'price' };
@@ -158,6 +172,9 @@ describe('a text', () => {
   it.each([
     ['windows-1252', '80fc', '€ü'],
     ['shift_jis', '955c8ea6', '表示'],
+    ['cp932', '8740', '①'],
+    ['windows-949', '8c63', '똠'],
+    ['big5-hkscs', '9068', '邨'],
     ['utf-16le', 'e900', 'é'],
     ['utf-8', 'feff00e9', 'é'],
     ['utf-8', '425a6821', 'BZh!'],
@@ -167,7 +184,7 @@ describe('a text', () => {
   );
 
   it('is refused if it does not fit its encoding, or if that is unknown', async () => {
-    await expect(read(Buffer.of(0x95), { encoding: 'sjis' })).rejects.toThrow('x.csv is not valid shift_jis');
+    await expect(read(Buffer.of(0x95), { encoding: 'sjis' })).rejects.toThrow('x.csv is not valid sjis');
     await expect(read('a', { encoding: 'ansi' })).rejects.toThrow('"ansi" is not a known encoding');
   });
 });

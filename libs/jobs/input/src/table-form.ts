@@ -1,6 +1,6 @@
 import { type FormatOptions, detectDialect } from './core/table-dialect.js';
 import { InputError } from './input-error.js';
-import { headBytesMax, openInput } from './open-input.js';
+import { headBytesMax, openInput, workbookName } from './open-input.js';
 import { peek } from './peek.js';
 import type { InputFile } from './read-items.js';
 import type { TableForm } from './table-format.js';
@@ -13,7 +13,7 @@ import type { TableForm } from './table-format.js';
 export async function peekTableForm(
   files: AsyncIterable<InputFile>,
   options: FormatOptions,
-): Promise<{ files: AsyncIterable<InputFile>; form: TableForm | undefined }> {
+): Promise<{ files: AsyncIterable<InputFile>; form: TableForm | undefined; isWorkbook?: boolean }> {
   const rest = files[Symbol.asyncIterator]();
   const next = await rest.next();
   async function* replay(...first: InputFile[]): AsyncGenerator<InputFile, void> {
@@ -26,7 +26,8 @@ export async function peekTableForm(
   }
   if (next.done === true) return { files: replay(), form: undefined };
   const { name } = next.value;
-  if (!/\.[ct]sv(\.gz)?$/i.test(name)) return { files: replay(next.value), form: undefined };
+  if (!/\.[ct]sv(\.gz)?$/i.test(name))
+    return { files: replay(next.value), form: undefined, isWorkbook: workbookName.test(name) };
   // A few bytes more than the head show that the head is not the whole file.
   const { head, bytes } = await peek(next.value.bytes, { bytesMax: 2 * headBytesMax });
   return { files: replay({ name, bytes }), form: await detectForm(name, head, options) };

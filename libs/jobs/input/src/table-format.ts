@@ -26,7 +26,7 @@ export interface TableForm {
   readonly hasSemicolons?: boolean | undefined;
   readonly hasByteOrderMark?: boolean | undefined;
   readonly hasCrlf?: boolean | undefined;
-  /** For each column of a Parquet file, its name and the name of its type. */
+  /** Pairs of a column of a Parquet file or a workbook, and the name of a type of its cells. */
   readonly columnTypes?: string[][] | undefined;
 }
 

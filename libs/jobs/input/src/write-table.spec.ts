@@ -10,7 +10,7 @@ import { readItems } from './read-items.js';
 import { readParquet } from './read-parquet.js';
 import { TableError, type WriteOptions } from './table-format.js';
 import { peekTableForm } from './table-form.js';
-import { sheetFormat } from './xlsx/write-sheet.js';
+import { createSheetFormat } from './xlsx/write-sheet.js';
 import { writeTable } from './write-table.js';
 
 type Format = Parameters<typeof writeTable>[0] | 'jsonl';
@@ -125,7 +125,9 @@ describe('a table for a spreadsheet', () => {
 
   it('is refused as .xlsx if a cell or the sheet would be cut', async () => {
     await expect(write('xlsx', [['1', `"${'a'.repeat(32_768)}"`]])).rejects.toThrow('longer than a cell');
-    expect(() => sheetFormat.open([], { rowCount: 2 ** 20, hasBlankRow: false })).toThrow('a sheet has 1048575');
+    expect(() => createSheetFormat({}).open([], { rowCount: 2 ** 20, hasBlankRow: false })).toThrow(
+      'a sheet has 1048575',
+    );
   });
 });
 

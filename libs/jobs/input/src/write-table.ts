@@ -15,7 +15,7 @@ export async function* writeTable(
   options: WriteOptions = {},
 ): AsyncGenerator<Uint8Array, void> {
   if (format === 'parquet') yield* write((await import('./write-parquet.js')).createParquetFormat(options), read);
-  else if (format === 'xlsx') yield* write((await import('./xlsx/write-sheet.js')).sheetFormat, read);
+  else if (format === 'xlsx') yield* write((await import('./xlsx/write-sheet.js')).createSheetFormat(options), read);
   else yield* write(createCsvFormat(format, options), read, options.onGuarded);
 }
 

@@ -18,6 +18,8 @@ export class InputSummary {
   files = 0;
   /** The number because of which lines of numbers are read as text. */
   changingNumber: string | undefined;
+  /** Pairs of a column of the first workbook and a type of its cells. They are known before its first item. */
+  columnTypes: string[][] | undefined;
   #name = '';
   readonly #units = new Set<string>();
   /** The columns of the tables. Undefined if there is no table. */

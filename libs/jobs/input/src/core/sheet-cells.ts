@@ -3,28 +3,8 @@
 /** Maximum numbers of rows and columns of a sheet, and of characters in a cell. They are the limits of Excel. */
 export const sheetLimits = { rows: 1_048_576, columns: 16_384, cellChars: 32_767 } as const;
 
-/** How a number is shown. A number stands for a minimum number of digits, as in the format `00000` for postal codes. */
-export type NumberStyle = 'date' | 'dateTime' | 'time' | 'duration' | number;
-
-/** Returns the style of a number format. A built-in format has an ID, but no code. */
-export function toNumberStyle(id: number, code: string | undefined): NumberStyle {
-  if (code === undefined) return findBuiltInStyle(id);
-  if (/^0+$/.test(code)) return code.length;
-  if (/\[(?:h+|m+|s+)\]/i.test(code)) return 'duration';
-  const letters = code.replaceAll(/"[^"]*"|[\\_*].|\[[^[\]]*\]|general|am\/pm/gi, '');
-  const hasTime = /[hs]/i.test(letters);
-  if (/[yd]/i.test(letters)) return hasTime ? 'dateTime' : 'date';
-  if (hasTime) return 'time';
-  return /m/i.test(letters) ? 'date' : 0;
-}
-
-function findBuiltInStyle(id: number): NumberStyle {
-  if (id === 22) return 'dateTime';
-  if (id === 46) return 'duration';
-  if ([18, 19, 20, 21, 32, 33, 45, 47].includes(id)) return 'time';
-  // The IDs from 27 are the dates of East Asian languages.
-  return (id >= 14 && id <= 17) || (id >= 27 && id <= 36) || (id >= 50 && id <= 58) ? 'date' : 0;
-}
+/** How a number that stands for a time is shown. */
+export type TimeStyle = 'date' | 'dateTime' | 'time' | 'duration';
 
 const dayMs = 86_400_000;
 /** The number of 1 January 1970 in the two date systems. */
@@ -33,15 +13,9 @@ const epochDay1904 = 24_107;
 /** The first number after the year 9999. */
 const endDay = 2_958_466;
 
-/** Returns the text of a stored number. Dates and times get the form of ISO 8601, and a format never hides a part of the value. */
-export function formatNumber(stored: string, style: NumberStyle, isFrom1904: boolean): string {
-  const value = Number(stored);
-  if (!Number.isFinite(value)) return stored;
-  if (typeof style === 'number') {
-    // Excel stores 1.1 as 1.1000000000000001.
-    const text = /^-?\d+$/.test(stored) ? stored : String(value);
-    return /^\d+$/.test(text) ? text.padStart(style, '0') : text;
-  }
+/** Returns a number of days in the form of ISO 8601. */
+export function formatTime(value: number, style: TimeStyle, isFrom1904: boolean): string {
+  if (value < 0 && style === 'duration') return `-${formatTime(-value, style, isFrom1904)}`;
   if (value < 0 || value >= endDay) return String(value);
   const ms = Math.round(value * dayMs);
   if (style === 'duration' || (style === 'time' && ms < dayMs))
@@ -54,6 +28,36 @@ export function formatNumber(stored: string, style: NumberStyle, isFrom1904: boo
 
 // eslint-disable-next-line no-restricted-globals -- This formats a given time, and reads no clock.
 const formatIso = (epochMs: number): string => new Date(epochMs).toISOString().replace(/(?:\.000)?Z$/, '');
+
+/** A cell that is no text. `stored` is the number in its file. */
+export interface TypedCell {
+  readonly type: 'boolean' | 'number' | Exclude<TimeStyle, 'time'>;
+  readonly stored: string;
+}
+
+/** Returns the cell that is read as exactly this text, or undefined if only a cell with text is. */
+export function toTypedCell(text: string): TypedCell | undefined {
+  if (text === 'true' || text === 'false') return { type: 'boolean', stored: String(Number(text === 'true')) };
+  if (/^-?\d/.test(text) && String(Number(text)) === text) return { type: 'number', stored: text };
+  const [, sign, hours, rest] = /^(-?)(\d{2,7})(:\d\d:[\d.]+)$/.exec(text) ?? [];
+  if (hours !== undefined) {
+    const days = Number(hours) / 24 + parseIso(`1970-01-01T00${rest}`) / dayMs;
+    return keepIfSame(text, 'duration', sign === '' ? days : -days);
+  }
+  if (!/^\d{4}-\d\d-\d\d/.test(text)) return undefined;
+  const hasTime = text.includes('T');
+  const days = parseIso(hasTime ? text : `${text}T00:00:00`) / dayMs + epochDay;
+  return keepIfSame(text, hasTime ? 'dateTime' : 'date', days - Number(days < 61));
+}
+
+// eslint-disable-next-line no-restricted-globals -- This parses a given time, and reads no clock.
+const parseIso = (text: string): number => Date.parse(`${text}Z`);
+
+const keepIfSame = (text: string, type: Exclude<TimeStyle, 'time'>, days: number): TypedCell | undefined =>
+  Number.isFinite(days) && formatTime(days, type, false) === text ? { type, stored: String(days) } : undefined;
+
+/** Returns the name of a type of cells in the list of a job's column types. It differs from all types of Parquet. */
+export const nameCellType = (type: TypedCell['type']): string => `cell(${type})`;
 
 /** Returns the column of a reference such as `AB7`, counted from 0. */
 export function parseColumn(reference: string): number {

@@ -21,7 +21,7 @@ export interface FormatOptions {
   readonly skipRows?: number | undefined;
   /** The name of the sheet of a workbook. By default, only one sheet may have data. */
   readonly sheet?: string | undefined;
-  /** A label that `TextDecoder` knows. The default is UTF-8. A byte order mark overrides it. */
+  /** A name that `iconv-lite` knows. The default is UTF-8. A byte order mark overrides it. */
   readonly encoding?: string | undefined;
 }
 
@@ -97,8 +97,18 @@ export function inspectTop(file: FileHead, dialect: Dialect, { delimiter, skipRo
   const others = delimiters.map((other) => inspect({ ...dialect, delimiter: other }));
   const isBelowTitle = ({ rows, later }: TableTop): boolean =>
     later !== undefined && isTable(rows.slice(rows.indexOf(later.row)));
-  return [own, ...others].find(isBelowTitle) ?? own;
+  // Decimal commas also divide the rows evenly, but not their header. So the delimiter that fits the most rows is the right one.
+  const fitting = [own, ...others].filter((top) => (own.later?.isLikely ? top.later : isBelowTitle(top)));
+  const getLine = ({ later }: TableTop): number => later?.row.line ?? 0;
+  return fitting.toSorted((a, b) => countFittingRows(b) - countFittingRows(a) || getLine(a) - getLine(b))[0] ?? own;
 }
+
+/** Counts the later header, and the rows below it that have as many fields. */
+const countFittingRows = ({ rows, later }: TableTop): number =>
+  rows.filter(
+    ({ line, fields }) =>
+      line >= (later?.row.line ?? 0) && fields.length > 1 && fields.length === later?.row.fields.length,
+  ).length;
 
 const isTable = (rows: readonly TopRow[]): boolean =>
   rows.every(({ fields }) => fields.length > 1 && fields.length === rows[0]?.fields.length);

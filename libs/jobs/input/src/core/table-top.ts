@@ -20,9 +20,21 @@ export interface LaterHeader {
 }
 
 /** Returns the row that looks like the header, unless that is the first row. */
-export function findLaterHeader(rows: readonly TopRow[]): LaterHeader | undefined {
-  const row = findWiderRow(rows) ?? findRowAfterComments(rows);
-  return row === undefined ? findWordsAboveNumbers(rows) : { row, isLikely: true };
+export function findLaterHeader(given: readonly TopRow[]): LaterHeader | undefined {
+  const rows = alignRows(given);
+  const wider = findWiderRow(rows) ?? findRowAfterComments(rows);
+  const found = wider === undefined ? findWordsAboveNumbers(rows) : { row: wider, isLikely: true };
+  return found && { ...found, row: given[rows.indexOf(found.row)] ?? found.row };
+}
+
+/** A table can begin in any column, and a sheet omits the empty cells at the end of a row. Neither may change the outcome. */
+function alignRows(rows: readonly TopRow[]): TopRow[] {
+  const left = Math.min(...rows.map(({ fields }) => fields.findIndex(Boolean)));
+  const right = Math.max(...rows.map(({ fields }) => fields.findLastIndex(Boolean)));
+  return rows.map(({ line, fields }) => ({
+    line,
+    fields: Array.from({ length: right + 1 - left }, (_, at) => fields[left + at] ?? ''),
+  }));
 }
 
 /** Finds the last row that begins a column: the rows above leave it empty, and most rows below fill it. */
@@ -63,8 +75,9 @@ function findWordsAboveNumbers(rows: readonly TopRow[]): LaterHeader | undefined
     if (row === undefined || below.length < 2 || row.fields.some(isNumeric)) continue;
     const above = row.fields.filter((_, column) => below.every(({ fields }) => isNumeric(fields[column] ?? '')));
     const words = above.filter((field) => !isMissingValue(field));
-    // A marker of missing values, such as `unknown`, is the same in all columns.
-    if (words.length > 0) return { row, isLikely: new Set(above).size > 1 };
+    // A marker of missing values, such as `unknown`, is the same in all columns. A row of units has nothing above the other columns.
+    const hasOnlyUnits = above.length < row.fields.length && words.length === row.fields.filter(Boolean).length;
+    if (words.length > 0) return { row, isLikely: new Set(above).size > 1 || hasOnlyUnits };
   }
   return undefined;
 }

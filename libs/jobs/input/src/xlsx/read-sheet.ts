@@ -9,6 +9,7 @@ import type { OpenedInput } from '../open-input.js';
 import { checkHeaderRow } from '../table-header.js';
 import { Archive, createSizeError, workbookLimits } from './archive.js';
 import { type SheetRow, readSheetRows } from './sheet-rows.js';
+import { surveySheet } from './survey-sheet.js';
 import { type Sheet, type Workbook, openWorkbook } from './workbook.js';
 
 interface SheetOptions extends FormatOptions {
@@ -41,7 +42,9 @@ export async function* readSheet(
     const sheet =
       options.sheet === undefined ? yield* findOnlySheet(workbook, options) : findSheet(workbook, options.sheet);
     if (sheet === undefined) return;
-    const rows = checkRows(name, readSheetRows(workbook, sheet, options.itemBytesMax), options);
+    const { merged, columnTypes } = yield* surveySheet(workbook, sheet, options);
+    options.summary.columnTypes ??= columnTypes;
+    const rows = checkRows(name, readSheetRows(workbook, sheet, options, merged), options);
     yield* formatRows(rows, { name, header: options.header, summary: options.summary, hasExactNames: false });
   } catch (error) {
     if (error instanceof InputError) throw error;
@@ -78,7 +81,7 @@ async function* findOnlySheet(
   if (visible.length === 1) return visible[0];
   const filled: Sheet[] = [];
   for (const sheet of visible)
-    for await (const rows of readSheetRows(workbook, sheet, options.itemBytesMax)) {
+    for await (const rows of readSheetRows(workbook, sheet, options)) {
       yield nothing;
       if (rows.length === 0) continue;
       filled.push(sheet);
@@ -127,9 +130,7 @@ function checkTop(name: string, top: readonly SheetRow[], options: SheetOptions)
     Buffer.from(cell?.slice(0, 200) ?? '', 'latin1')
       .toString()
       .trim();
-  // A table can begin in any column.
-  const left = Math.min(...top.map(({ cells }) => cells.findIndex(Boolean)));
-  const rows = top.map(({ line, cells }) => ({ line, fields: cells.slice(left).map(decode) }));
+  const rows = top.map(({ line, cells }) => ({ line, fields: cells.map(decode) }));
   checkHeaderRow(name, rows, findLaterHeader(rows), options);
   return Math.max(0, ...top.map(({ cells }) => cells.length));
 }

@@ -1,7 +1,8 @@
 /* Reads what the sheets of a workbook share: their list, the number formats and the texts. */
 import { posix } from 'node:path';
-import { type NumberStyle, sheetLimits, toNumberStyle, unescapeCell } from '../core/sheet-cells.js';
+import { sheetLimits, unescapeCell } from '../core/sheet-cells.js';
 import { type Archive, workbookLimits } from './archive.js';
+import { type NumberStyle, toNumberStyle } from './number-formats.js';
 
 export interface Sheet {
   readonly name: string;
@@ -14,6 +15,8 @@ export interface Workbook {
   readonly sheets: readonly Sheet[];
   /** True if dates count from 1904, as in old workbooks of a Mac. */
   readonly isFrom1904: boolean;
+  /** True if the program that wrote the file did not calculate its formulas. XlsxWriter stores 0 as each result. */
+  readonly hasStaleResults: boolean;
   readonly styles: readonly NumberStyle[];
   readonly texts: SharedTexts;
 }
@@ -99,19 +102,24 @@ async function readRelations(archive: Archive, path: string): Promise<Relation[]
   return relations;
 }
 
+/** Returns the value of a boolean in XML. Some programs write `True`. */
+export const isTrue = (text = ''): boolean => /^\s*(?:1|true)\s*$/i.test(text);
+
 async function readSheets(archive: Archive, path: string, relations: readonly Relation[]) {
   const paths = new Map(relations.filter(({ type }) => type === 'worksheet').map((one) => [one.id, one.path]));
   const sheets = new Map<string, Sheet>();
   let isFrom1904 = false;
+  let hasStaleResults = false;
   await archive.read(path, {
-    open(element, { name = '', state = 'visible', date1904 = '', ...others }) {
-      if (element === 'workbookPr') isFrom1904 ||= date1904 === '1' || date1904 === 'true';
+    open(element, { name = '', state = 'visible', date1904, fullCalcOnLoad, ...others }) {
+      if (element === 'workbookPr') isFrom1904 ||= isTrue(date1904);
+      if (element === 'calcPr') hasStaleResults = isTrue(fullCalcOnLoad);
       const id = Object.entries(others).find(([key]) => key.endsWith(':id'))?.[1];
       const own = element === 'sheet' ? paths.get(id ?? '') : undefined;
       if (own !== undefined) sheets.set(own.toLowerCase(), { name, path: own, isHidden: state !== 'visible' });
     },
   });
-  return { sheets: [...sheets.values()], isFrom1904 };
+  return { sheets: [...sheets.values()], isFrom1904, hasStaleResults };
 }
 
 async function readStyles(archive: Archive, path: string): Promise<NumberStyle[]> {
@@ -123,8 +131,8 @@ async function readStyles(archive: Archive, path: string): Promise<NumberStyle[]
       const id = Number(numFmtId ?? 0);
       if (['numFmts', 'cellStyleXfs', 'cellXfs', 'dxfs'].includes(name)) list = name;
       // Excel permits 255 characters in a format.
-      if (name === 'numFmt' && list === 'numFmts') declared.set(id, toNumberStyle(id, formatCode.slice(0, 255)));
-      if (name === 'xf' && list === 'cellXfs') styles.push(declared.get(id) ?? toNumberStyle(id, undefined));
+      if (name === 'numFmt' && list === 'numFmts') declared.set(id, toNumberStyle(formatCode.slice(0, 255)));
+      if (name === 'xf' && list === 'cellXfs') styles.push(declared.get(id) ?? toNumberStyle(id));
     },
   });
   return styles;
