@@ -9,6 +9,8 @@ export interface KeyPlace {
   readonly keep: (key: string | undefined) => Promise<void> | void;
 }
 
+const usedKeyCodes = new Set<string | undefined>(['IDEMPOTENCY_KEY_REUSED', 'IDEMPOTENCY_KEY_CANCELLED']);
+
 /** Returns a place in the storage of this tab. `name` describes the submission. */
 export const keepInTab = (name: string): KeyPlace => ({
   key: window.sessionStorage.getItem(name) ?? undefined,
@@ -31,7 +33,7 @@ export async function submitOnce<T>(
     await keep(undefined);
     return response;
   } catch (error) {
-    if (!(error instanceof RequestError && error.code === 'IDEMPOTENCY_KEY_REUSED')) throw error;
+    if (!(error instanceof RequestError && usedKeyCodes.has(error.code))) throw error;
     await keep(undefined);
     const hint = 'Look for it on the page Jobs. To create another job with your changes, submit again.';
     throw new RequestError(

@@ -253,8 +253,9 @@ describe.each(Object.entries(kinds) as [Kind, string[]][])('a %s', (kind, code) 
       const id = getId(submitted);
       const stored = await end(id);
       one.check(stored);
-      const undelayed = { ...stored, delayMs: undefined, startAt: undefined };
-      expect(await end(getId(await das('retry', id, '--detach')))).toEqual(undelayed);
+      // A delay does not begin again, and only a start time that has not passed is kept.
+      const retried = { ...stored, delayMs: undefined, startAt: stored.delayMs && (expect.any(String) as string) };
+      expect(await end(getId(await das('retry', id, '--detach')))).toEqual(retried);
       const { items: _, ...submission } = stored;
       const draft = createDraft({ ...submission, envFrom: id as JobView['id'] }, optionFields, {
         id,

@@ -1,4 +1,6 @@
 // @tier ci
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { type JobView, api } from '@das/contracts';
 import { createTestFolder } from '@das/testing/folder';
 import { readJobId, runDas } from '../support/command-line.js';
@@ -26,6 +28,31 @@ describe('das retry', () => {
     expect({ first: first.code, second: second.code, third: third.code }).toEqual({ first: 1, second: 1, third: 0 });
     const findCorrection = (n: number): number => (n < 500 ? 2 : 3);
     expect(third.stdout).toBe(lines(1_000, (n) => [n, n % 50 === 7 ? findCorrection(n) : 1]));
+  });
+
+  // The items of the second script come from `split`, so no series compares them.
+  it.each([
+    ['a command', ['test -e "ready-{}" && echo {} >> effects && echo {}', ':::', '1', '2', '3']],
+    ['a script with split', ['split.py']],
+  ])('repeats no finished item of %s, however often it is typed for one job', async (_, words) => {
+    const folder = createTestFolder();
+    await writeFiles(folder, {
+      'ready-1': '',
+      'split.py': `def split(params): return [1, 2, 3]
+def map(n):
+    open(f'ready-{n}').close()
+    with open('effects', 'a') as file: print(n, file=file)
+    return n
+`,
+    });
+    const job = readJobId(await runDas(running, folder, 'run', '--retries', '1', ...words));
+    await writeFiles(folder, { 'ready-2': '' });
+    expect(await runDas(running, folder, 'retry', job)).toMatchObject({ code: 1 });
+    await writeFiles(folder, { 'ready-3': '' });
+    const both = await Promise.all([1, 2].map(() => runDas(running, folder, 'retry', job)));
+    const complete = { code: 0, stdout: '1\n2\n3\n' };
+    expect([...both, await runDas(running, folder, 'retry', job)]).toMatchObject([complete, complete, complete]);
+    expect(await readFile(join(folder, 'effects'), 'utf8')).toBe('1\n2\n3\n');
   });
 
   it('combines the pairs of both jobs if the script has reduce', async () => {

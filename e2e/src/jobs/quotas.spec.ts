@@ -104,7 +104,7 @@ describe('a delayed job', () => {
     expect(run!.start).toBeGreaterThanOrEqual(Date.parse(job.startAt!) - 1);
   });
 
-  it('shows its start, can be moved until then, and passes no delay on to its retry', async () => {
+  it('shows its start, can be moved until then, and passes it on to its retry', async () => {
     const rest = running.node(1);
     const startAt = new Date(Date.now() + 86_400_000).toISOString();
     const [moved, cancelled] = await submitAll([1, 1], { startAt });
@@ -113,7 +113,10 @@ describe('a delayed job', () => {
     expect(await waitForEnd(rest, moved!.id)).toMatchObject({ state: 'succeeded' });
     expect(await rest.call(api.cancelJob, { job: cancelled!.id })).toMatchObject({ state: 'cancelled' });
     const retry = await rest.call(api.retryJob, { job: cancelled!.id }, { upload: {} });
-    expect(await waitForEnd(rest, retry.id)).toMatchObject({ state: 'succeeded' });
+    expect(await readWaiting(rest, retry.id)).toMatchObject({ code: 'delay', text: `It starts at ${startAt}.` });
+    await rest.call(api.cancelJob, { job: retry.id });
+    const atOnce = await rest.call(api.retryJob, { job: cancelled!.id }, { upload: { delayMs: 0 } });
+    expect(await waitForEnd(rest, atOnce.id)).toMatchObject({ state: 'succeeded' });
   });
 });
 

@@ -73,7 +73,8 @@ export class Job<Result = unknown> {
 
   /**
    * Runs the items of this ended job again that have failed or never ran. Returns a new job with the complete result. It has the code, the
-   * options and the `metadata` of this job, and its status names this job in `retryOf`.
+   * options and the `metadata` of this job, and a start time that has not passed. Its status names the job that it continues in `retryOf`.
+   * A further call skips what the earlier retries have finished. If one of them runs or has finished all items, the call returns it.
    * @throws ProblemError with the code `JOB_UNFINISHED` or `RETRY_NOTHING`; WorkspaceError, NoClusterError.
    */
   retry({ idempotencyKey, signal }: RetryOptions = {}): Promise<Job<Result>> {

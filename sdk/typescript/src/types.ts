@@ -140,8 +140,9 @@ export interface PoolMapOptions extends PoolCallOptions {
 export interface KeyOption {
   /**
    * Your name for the submission, such as the ID of an upload: 1 to 255 visible ASCII characters. While the cluster keeps the job, a
-   * submission with the same key returns that job. It fails with `IDEMPOTENCY_KEY_REUSED` if it differs from the first one. For the job of a
-   * pool, only the pool, the function and the items must be the same, so the key also holds after a deployment.
+   * submission with the same key and `tenant` returns that job. It fails with `IDEMPOTENCY_KEY_CANCELLED` if that job was cancelled, and with
+   * `IDEMPOTENCY_KEY_REUSED` if it differs from the first one. For the job of a pool,
+   * only the pool, the function and the items must be the same, so the key also holds after a deployment.
    */
   readonly idempotencyKey?: string | undefined;
 }

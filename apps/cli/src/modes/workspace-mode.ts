@@ -138,8 +138,9 @@ export class WorkspaceMode implements JobMode {
       };
       const spec = { ...draft.spec, ...joined?.fields, origin, ownNodes, ...reach, hostPrograms };
       const job = await this.#send(client, { ...draft, spec }, { signal, onSent });
-      // An idempotency key can return an earlier job, which has its own manifest.
-      if (draft.key !== undefined && job.workspace !== id) return await this.#discard(id).then(() => job);
+      // An idempotency key or a retry can return an earlier job, which has its own manifest.
+      if ((draft.key ?? draft.retryOf) !== undefined && job.workspace !== id)
+        return await this.#discard(id).then(() => job);
       const announcedHosts = listWantedHosts(job).filter((name) => !ownNodes.includes(name));
       const bound = { ...manifest, job: job.id, series: joined?.place };
       this.#serve({

@@ -1,5 +1,12 @@
 import { createHash } from 'node:crypto';
-import { Fault, type IdempotencyKey, clusterToken, idempotencyKeyPattern } from '@das/contracts';
+import {
+  Fault,
+  type IdempotencyKey,
+  type JobRecord,
+  clusterToken,
+  idempotencyKeyPattern,
+  isJobEnded,
+} from '@das/contracts';
 import { formatExactJson } from '@das/input';
 import type { CheckedSubmission } from './checked-submission.js';
 
@@ -32,7 +39,7 @@ export class KeyedBody {
     submission: CheckedSubmission,
     /** Stands for the values of the variables, which the submission must not contain. */
     envDigest?: string,
-    /** Each user has own keys. */
+    /** Each user has own keys. The store also separates those of the user's tenants. */
     private readonly owner: string = clusterToken.user,
   ) {
     const isOfInput = submission.idempotencyScope === 'input';
@@ -79,16 +86,27 @@ function describeInput({ input = { items: [] }, params, context }: CheckedSubmis
   return `${formatExactJson([recipe, 'input', hasLines ? null : input, params, context ?? null])}\n`;
 }
 
-/** The fault if the idempotency key belongs to a job with another body. */
-export const createKeyReusedFault = (job: string): Fault =>
-  new Fault(
-    'IDEMPOTENCY_KEY_REUSED',
-    `the Idempotency-Key belongs to job ${job}, which was submitted with a different body`,
-    {
-      field: 'Idempotency-Key',
-      hint: 'use a new key for each submission; if you have sent the same one before an upgrade, follow that job instead',
-    },
-  );
+/**
+ * Checks that the earlier job with an idempotency key can stand for a new submission. A cancelled one cannot, because it never runs.
+ * @throws Fault IDEMPOTENCY_KEY_CANCELLED; IDEMPOTENCY_KEY_REUSED unless `isSameBody`.
+ */
+export function checkKeyHolder({ spec: { job, cancelling }, state }: JobRecord, isSameBody: boolean): void {
+  const field = 'Idempotency-Key';
+  if (state === 'cancelled' || (cancelling !== undefined && !isJobEnded(state)))
+    throw new Fault('IDEMPOTENCY_KEY_CANCELLED', `the Idempotency-Key belongs to job ${job}, which was cancelled`, {
+      field,
+      hint: `submit the job with a new key, or continue the cancelled one with das retry ${job}`,
+    });
+  if (!isSameBody)
+    throw new Fault(
+      'IDEMPOTENCY_KEY_REUSED',
+      `the Idempotency-Key belongs to job ${job}, which was submitted with a different body`,
+      {
+        field,
+        hint: 'use a new key for each submission; if you have sent the same one before an upgrade, follow that job instead',
+      },
+    );
+}
 
 /** The fault if the idempotency key belongs to a job whose input is still being uploaded. */
 export const createKeyInUseFault = (job: string, node: string): Fault =>

@@ -13,7 +13,7 @@ import { LOGGER, type Logger } from '@das/platform';
 import { StoreClient } from '@das/store-client';
 import { apiLimits } from '../shared/config.js';
 import { RunningUploadsService } from './input/running-uploads.service.js';
-import { type KeyedBody, createKeyInUseFault, createKeyReusedFault } from './idempotency-key.js';
+import { type KeyedBody, checkKeyHolder, createKeyInUseFault } from './idempotency-key.js';
 import { LocalStarterService, canStartHere } from './local-starter.service.js';
 
 /** A job about to be created. */
@@ -56,7 +56,7 @@ export class JobCreatorService {
   /**
    * Creates a job in one transaction, or returns the earlier job that has the same idempotency key. `input.items` is undefined if `split`
    * will produce the items. `lines` contains the items of `input.block`.
-   * @throws Fault IDEMPOTENCY_KEY_REUSED or IDEMPOTENCY_KEY_IN_USE, without creating a job; the store's faults.
+   * @throws Fault IDEMPOTENCY_KEY_REUSED, IDEMPOTENCY_KEY_CANCELLED or IDEMPOTENCY_KEY_IN_USE, without creating a job; the store's faults.
    */
   async create(
     job: NewJob,
@@ -85,8 +85,9 @@ export class JobCreatorService {
     for (let takeovers = 0; ; takeovers++) {
       const body = await (canStartHere(request) ? this.starter.startHere(slots, lines, store) : store());
       const held = body.job.spec;
-      if (body.key?.verdict === 'different') throw createKeyReusedFault(held.job);
-      if (body.key?.verdict !== 'uploading') return body;
+      if (body.key === undefined) return body;
+      checkKeyHolder(body.job, body.key.verdict !== 'different');
+      if (body.key.verdict !== 'uploading') return body;
       if (takeovers >= takeoversMax || !(await this.running.isOrphaned(body.job)))
         throw createKeyInUseFault(held.job, held.contact);
       await this.abandon(body.job, `${held.contact} has stopped uploading the job`);

@@ -6,12 +6,15 @@ import {
   type Submission,
   Fault,
   createOutdatedFailure,
+  extensionFields,
+  getOwner,
   isJobEnded,
   isOutdated,
   hasTrait,
   createFieldFault,
   listQuotas,
 } from '@das/contracts';
+import { toIsoString } from '@das/kernel';
 import type { JobWithCounts } from '@das/store-client';
 
 type Resubmission = NonNullable<JobSpec['retry']>;
@@ -34,7 +37,7 @@ export function mergeChanges(old: Submission, changes: Changes, hasArchive: bool
     : { command: merge(keepCommand(old), changes.command) };
   return {
     ...old,
-    // The delay of the earlier job was no property of its items.
+    // The delay of the earlier job does not begin again. See `keepStartTime`.
     delayMs: undefined,
     startAt: undefined,
     ...changes,
@@ -50,7 +53,7 @@ const merge = (old: object | undefined, changes: object | undefined): object | u
   old === undefined ? changes : { ...old, ...changes };
 
 /** The fields that served one client are not kept. Skipped items have a result, so they run only with all others. */
-function keepCommand({ command }: Submission): object | undefined {
+function keepCommand({ command }: Pick<Changes, 'command'>): object | undefined {
   const { live: _, skip: __, timed: ___, ...kept } = command ?? {};
   return command && kept;
 }
@@ -64,6 +67,24 @@ function replaceCode(old: Submission, { code, command }: Changes, hasArchive: bo
     code: { bundle: hasArchive ? undefined : old.code?.bundle, ...code },
     command: { ...keepCommand(old), run, words, ...command },
   };
+}
+
+/** Returns whether the changes ask for something that this submission does not have. The fields that serve one client are no changes. */
+export function hasChanges(submission: Submission, { origin: _, command, ...changes }: Changes): boolean {
+  const asked = Object.entries({ ...changes, command: keepCommand({ command }) });
+  return asked.some(([name, value]) => !(name in extensionFields) && differs(value, Reflect.get(submission, name)));
+}
+
+function differs(asked: unknown, given: unknown): boolean {
+  if (typeof asked !== 'object' || asked === null || Array.isArray(asked))
+    return asked !== undefined && !isDeepStrictEqual(asked, given);
+  return Object.entries(asked).some(([name, value]) => differs(value, Reflect.get(Object(given), name)));
+}
+
+/** Gives a resubmission the start time of the earlier job, unless that time has passed or the resubmission has its own. */
+export function keepStartTime(options: JobSpec['options'], { record }: EarlierJob): JobSpec['options'] {
+  const isKept = record.startsInMs !== undefined && (options.delayMs ?? options.startAt) === undefined;
+  return isKept ? { ...options, startAt: toIsoString(record.startAt!) } : options;
 }
 
 const formatAllHint = (job: string): string => `to run all items again, use das retry ${job} --all`;
@@ -88,10 +109,29 @@ export function checkEarlierJob({ record, items }: EarlierJob): void {
     });
 }
 
+/** The fault if only a deleted retry could say which items of a job are finished. */
+export const createDeletedRetryFault = (job: string): Fault =>
+  new Fault('RESULTS_DELETED', `a retry of job ${job} was deleted, so it is unknown which items are finished`, {
+    hint: formatAllHint(job),
+  });
+
+/** @throws Fault SCOPE_MISSING unless a caller who sees only the jobs of `visibleOwner` may have the results of the retry. */
+export function checkRetryOwner(job: string, retry: JobSpec, visibleOwner: string | undefined): void {
+  const owner = getOwner(retry);
+  if (visibleOwner !== undefined && visibleOwner !== owner)
+    throw new Fault('SCOPE_MISSING', `the user ${owner} has retried job ${job}, and you cannot see that retry`, {
+      hint: `ask ${owner} for its result; ${formatAllHint(job)}`,
+    });
+}
+
+export const isComplete = ({ record, counts }: JobWithCounts): boolean =>
+  record.state === 'succeeded' && (counts?.failed ?? 0) === 0;
+
 /** @throws Fault RETRY_NOTHING if a resubmission would run no item. */
-export function checkHasWork({ record: { spec, state }, counts, items }: EarlierJob): void {
-  if (items === 'failed' && state === 'succeeded' && (counts?.failed ?? 0) === 0)
-    throw new Fault('RETRY_NOTHING', `all items of job ${spec.job} have succeeded`, { hint: formatAllHint(spec.job) });
+export function checkHasWork(earlier: EarlierJob): void {
+  const { job } = earlier.record.spec;
+  if (earlier.items === 'failed' && isComplete(earlier))
+    throw new Fault('RETRY_NOTHING', `all items of job ${job} have succeeded`, { hint: formatAllHint(job) });
 }
 
 /**

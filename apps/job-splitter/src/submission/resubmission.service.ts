@@ -1,7 +1,9 @@
 import {
   Fault,
+  findNewestRetry,
   getOwner,
   hasScope,
+  isJobEnded,
   jobDefaults,
   parseValid,
   readBlob,
@@ -12,10 +14,12 @@ import {
   hasTrait,
 } from '@das/contracts';
 import { parseTypedValue } from '@das/input';
+import type { JobId } from '@das/kernel';
 import { StoreClient, readCode } from '@das/store-client';
 import { Injectable } from '@nestjs/common';
+import { getVisibleOwner } from '../shared/caller.js';
 import { checkResubmissionKey } from './job-key.js';
-import { type Changes, mergeChanges } from './resubmission-rules.js';
+import { type Changes, checkRetryOwner, hasChanges, isComplete, mergeChanges } from './resubmission-rules.js';
 import type { SubmitOptions } from './submit-options.js';
 import { SubmitterService } from './submitter.service.js';
 
@@ -63,7 +67,8 @@ export class ResubmissionService {
   ) {}
 
   /**
-   * Returns the new job, or the job that was created earlier with the same Idempotency-Key.
+   * Returns the new job, or the job that was created earlier with the same Idempotency-Key. If an earlier retry runs the items without a
+   * result or has finished them, and the request changes nothing about it, returns that retry.
    * @throws Fault JOB_NOT_FOUND; the faults of {@link Submitter.submit}.
    */
   async resubmit(id: string, value: unknown, options: SubmitOptions): Promise<JobRecord> {
@@ -80,6 +85,25 @@ export class ResubmissionService {
     const priorityMax = hasScope(options.caller.scopes, 'operate') ? Infinity : jobDefaults.priority;
     const old = { ...(await this.stored.find(job)), origin, priority: Math.min(spec.options.priority, priorityMax) };
     const merged = mergeChanges(old, changes, options.archive !== undefined);
-    return this.submitter.submit({ ...merged, input: { job, retry: items } }, options);
+    const submit = () => this.submitter.submit({ ...merged, input: { job, retry: items } }, options);
+    if (items === 'all' || options.archive !== undefined) return submit();
+    const known = await this.#findNewest(job);
+    try {
+      return await submit();
+    } catch (thrown) {
+      if (!(thrown instanceof Fault && ['JOB_UNFINISHED', 'RETRY_NOTHING'].includes(thrown.code))) throw thrown;
+      const id = await this.#findNewest(job);
+      if (id === job) throw thrown;
+      const retry = await this.store.readJob(id);
+      checkRetryOwner(job, retry.record.spec, getVisibleOwner(options.caller));
+      // A retry that is still being submitted may yet be refused.
+      const isJoinable = retry.record.sealed && (id !== known || !isJobEnded(retry.record.state) || isComplete(retry));
+      if (!isJoinable || hasChanges(await this.stored.find(id), changes)) throw thrown;
+      return retry.record;
+    }
+  }
+
+  async #findNewest(job: JobId): Promise<JobId> {
+    return (await this.store.ask(findNewestRetry, { job })).body.job;
   }
 }

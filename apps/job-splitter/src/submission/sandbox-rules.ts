@@ -26,6 +26,10 @@ export class SandboxRules implements SubmissionRules {
     return submission;
   }
 
+  listComparedJobs(): undefined {
+    return undefined;
+  }
+
   completeSpec(spec: JobSpec, { earlier }: SubmissionFacts): JobSpec {
     if (earlier !== undefined) checkHasWork(earlier);
     return spec;

@@ -24,6 +24,12 @@ export abstract class SubmissionRules {
   /** Returns what must be equal when the idempotency key of a submission is repeated. */
   abstract identify(submission: CheckedSubmission): CheckedSubmission;
 
+  /**
+   * Returns the jobs in which `store` looks up the finished items of a resubmission of `earlier`. Returns undefined if it looks up none, so
+   * that only the retries of `earlier` say what is finished.
+   */
+  abstract listComparedJobs(submission: CheckedSubmission, earlier: JobSpec): readonly string[] | undefined;
+
   abstract completeSpec(spec: JobSpec, facts: SubmissionFacts): JobSpec;
 
   /** Stores the job with its input, and with the results that it keeps from earlier jobs. */

@@ -24,7 +24,7 @@ import { NodeOffersService } from './nodes/node-offers.service.js';
 import { parseSubmission } from './parse-submission.js';
 import { permitSubmission } from './permit-submission.js';
 import { ReferencesService, listObjects } from './references.service.js';
-import { toResubmission } from './resubmission-rules.js';
+import { keepStartTime, toResubmission } from './resubmission-rules.js';
 import { SandboxRules } from './sandbox-rules.js';
 import { SubmissionRules } from './submission-rules.js';
 import type { SubmitOptions } from './submit-options.js';
@@ -90,7 +90,7 @@ export class SubmitterService {
     // 2. Permit.
     const permitted = await permitSubmission(parsed, caller, this.owners);
     const offer = await this.offers.check(permitted);
-    const earlier = await this.references.resolve(permitted, options);
+    const earlier = await this.references.resolve(permitted, options, rules);
     // 3. Resolve the code. No later step sees the values of the variables.
     const { names, sealedEnv, digest } = await this.variables.seal(job, permitted);
     const inspected = await this.inspector.inspect({ ...permitted, env: names }, archive, caller);
@@ -118,7 +118,7 @@ export class SubmitterService {
   private toNewJob(spec: JobSpec, { submission, inspected, earlier, plan }: JobDraft): NewJob {
     const retry = earlier && toResubmission(earlier, spec, this.variables.haveEqualValues(earlier.record.spec, spec));
     return {
-      spec: retry === undefined ? spec : { ...spec, retry },
+      spec: earlier === undefined ? spec : { ...spec, options: keepStartTime(spec.options, earlier), retry },
       codeText: inspected.code.bundle === undefined ? submission.code.text : '',
       objects: [...listObjects(submission), ...inspected.objects],
       items: earlier?.record.items ?? countItems(plan),

@@ -10,6 +10,7 @@ import {
   appendEvents,
   eventsAdded,
   findNewestEvent,
+  findNewestRetry,
   readEvents,
   cancelJob,
   changeJob,
@@ -124,6 +125,7 @@ export class FakeStore {
       return store.listParts({ ...body, limit: pageRows });
     });
     await bus.handle(listRepeats, (body) => store.listRepeats(body));
+    await bus.handle(findNewestRetry, (body) => store.findNewestRetry(body));
     await bus.handle(changeJob, (body) => store.changeJob(body));
     await bus.handle(cancelJob, async (body) => {
       const reply = await store.cancelJob(body);

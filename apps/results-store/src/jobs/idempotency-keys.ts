@@ -10,13 +10,27 @@ export interface IdempotencyKeyRow {
   readonly digest: string | null;
 }
 
-/** Reads and locks an idempotency key, so that neither the key nor its job can be deleted until the transaction ends. */
-export async function lockKey(query: Query, { owner, key }: IdempotencyKey): Promise<IdempotencyKeyRow | undefined> {
-  const [row] = await query<IdempotencyKeyRow>(
-    sql`select job, digest, (select state from jobs where id = k.job) as state
-     from submission_keys k where owner = ${owner} and key = ${key} for update of k`,
+/**
+ * Returns the `owner` of the row with which a tenant stores a key that another tenant of the user had first. The first one has a row with the
+ * name of the user, and only its job names the tenant. No name of a user contains a space.
+ */
+export const toTenantOwner = ({ owner }: IdempotencyKey, tenant = ''): string => `${owner} ${tenant}`;
+
+/**
+ * Reads and locks the idempotency key of a tenant, so that neither the key nor its job can be deleted until the transaction ends. It also
+ * locks the row of another tenant that had the key first. So no concurrent submission can take that row while this one takes its own.
+ */
+export async function lockKey(
+  query: Query,
+  key: IdempotencyKey,
+  tenant: string | undefined,
+): Promise<{ readonly held: IdempotencyKeyRow | undefined; readonly isOfOtherTenant: boolean }> {
+  const rows = await query<IdempotencyKeyRow & { readonly is_other: boolean }>(
+    sql`select job, digest, j.state, j.id is not null and j.tenant is distinct from ${tenant ?? null} as is_other
+     from submission_keys k left join jobs j on j.id = k.job
+     where k.owner in (${key.owner}, ${toTenantOwner(key, tenant)}) and key = ${key.key} order by k.owner for update of k`,
   );
-  return row;
+  return { held: rows.findLast((row) => !row.is_other), isOfOtherTenant: rows.some((row) => row.is_other) };
 }
 
 export function compareStoredKey(held: IdempotencyKeyRow | undefined, ask: KeyQuery): ReturnType<typeof compareKey> {

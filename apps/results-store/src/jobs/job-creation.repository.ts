@@ -1,9 +1,17 @@
-import { Fault, type JobRecord, type ReplyOf, type RequestOf, type createJob } from '@das/contracts';
+import {
+  Fault,
+  type JobRecord,
+  type ReplyOf,
+  type RequestOf,
+  type createJob,
+  type findNewestRetry,
+} from '@das/contracts';
 import type { JobId } from '@das/kernel';
 import {
   checkBlock,
   checkDigest,
   checkSpec,
+  chooseNewestRetry,
   createBundleNotFoundFault,
   describeTimes,
   findOnlyPart,
@@ -20,7 +28,7 @@ import { type IdempotencyKeyRow, compareStoredKey, lockKey } from './idempotency
 import { type InsertedJob, type InsertionRow, type NewJob, createJobsInsert } from './job-insert.js';
 import { findRecord } from './job-rows.js';
 import { toLeaderFields } from './quota-rows.js';
-import { insertResubmission } from './resubmissions.js';
+import { insertResubmission, listRelatives } from './resubmissions.js';
 
 type Reply = ReplyOf<typeof createJob>;
 /** `taken`: the job exists, or another job has its key. */
@@ -53,12 +61,14 @@ export class JobCreationRepository implements OnApplicationShutdown {
       : this.db.runTransaction((query) => insertAlone(query, task)));
     if (inserted === 'taken') return this.#resolveConflict(task);
     if (inserted !== 'lacksBundle')
-      return spec.retry === undefined
-        ? toCreatedReply(task, inserted)
-        : { job: await requireRecord(this.db.query, spec.job), existed: false };
+      return spec.retry === undefined ? toCreatedReply(task, inserted) : toRetryReply(this.db.query, spec.job);
     const job = await this.db.runTransaction((query) => findRecord(query, spec.job));
     if (job === undefined) throw createBundleNotFoundFault(spec.code);
     return { job, existed: true };
+  }
+
+  async findNewestRetry({ job, key }: RequestOf<typeof findNewestRetry>): Promise<ReplyOf<typeof findNewestRetry>> {
+    return chooseNewestRetry(await listRelatives(this.db.query, job, key), job);
   }
 
   /** Returns the job that has the ID or the key. Creates the new job if the key has become free. */
@@ -66,17 +76,20 @@ export class JobCreationRepository implements OnApplicationShutdown {
     const { spec, key } = task.request;
     // Unlike a single statement, a transaction waits until the standby has the job.
     if (!key) return { job: await this.db.runTransaction((query) => requireRecord(query, spec.job)), existed: true };
-    const reply = await this.db.runTransaction<Reply>(async (query) => {
-      const held = await lockKey(query, key);
+    const reply = await this.db.runTransaction<Reply | undefined>(async (query) => {
+      const { held, isOfOtherTenant } = await lockKey(query, key, spec.options.tenant);
       const verdict = compareStoredKey(held, { job: spec.job, digest: key.digest });
       if (held && verdict !== 'free') return toKeyReply(query, held, verdict);
-      if (held) await query(sql`delete from submission_keys where owner = ${key.owner} and key = ${key.key}`);
-      const late = await insertAlone(query, task);
+      if (held) await query(sql`delete from submission_keys where job = ${held.job}`);
+      const late = await insertAlone(query, { ...task, sharesKey: isOfOtherTenant });
       if (late === 'lacksBundle') throw createBundleNotFoundFault(spec.code);
-      return late === 'taken'
-        ? { job: await requireRecord(query, spec.job), existed: true }
-        : toCreatedReply(task, late);
+      if (late !== 'taken')
+        return spec.retry === undefined ? toCreatedReply(task, late) : toRetryReply(query, spec.job);
+      const job = await findRecord(query, spec.job);
+      return job && { job, existed: true };
     });
+    // A concurrent submission has taken the key.
+    if (reply === undefined) return this.#resolveConflict(task);
     // Do not update the job within the transaction above, because that could cause a deadlock. The transaction locks the idempotency key
     // first, but the deletion of an upload locks the job first.
     if (reply.existed && reply.key === undefined) await touchUpload(this.db.query, spec.job);
@@ -128,6 +141,12 @@ function toCreatedReply({ request, first }: NewJob, inserted: InsertedJob): Repl
   const part = toOpenPart(startOnlyPart(only, startOn, term, created_at));
   return { job: { ...job, cut: first.items }, existed: false, started: { term, part } };
 }
+
+/** A resubmission has the parts and results of its earlier job, so its record is read again. */
+const toRetryReply = async (query: Query, job: JobId): Promise<Reply> => ({
+  job: await requireRecord(query, job),
+  existed: false,
+});
 
 async function toKeyReply(
   query: Query,

@@ -16,6 +16,7 @@ import { encodePartKind } from '../database/codes.js';
 import type { StoredBytes } from '../database/compression.js';
 import { type Sql, empty, inline, nowMs, sql, toTable } from '../database/sql.js';
 import { currentTermSql } from '../terms/term-rows.js';
+import { toTenantOwner } from './idempotency-keys.js';
 import { toColumnText, toFolderDigest } from './job-rows.js';
 import { type QuotasRow, followsColumn, isPaused, quotasColumn, upsertQuotas } from './quota-rows.js';
 
@@ -24,6 +25,8 @@ export interface NewJob {
   readonly request: RequestOf<typeof createJob>;
   readonly first: ReturnType<typeof getFirstState>;
   readonly block: (StoredBytes & { readonly bytes: number }) | undefined;
+  /** Another tenant had the key first, and the transaction has locked its row. */
+  readonly sharesKey?: boolean;
 }
 
 export interface InsertedJob extends QuotasRow {
@@ -50,7 +53,7 @@ const jobColumns = sql`id, name, code, spec, state, sealed, items, tenant, quota
   retries, retry_delay_ms, reduces, gathers, command, is_sample, open_input, is_kept, owner, folder_digest`;
 const givenRecord = `id text, name text, code text, spec text, state text, sealed boolean, items bigint, cut bigint,
   retries int, retry_delay_ms int, reduces boolean, gathers boolean, command json, is_sample boolean, open_input json, is_kept boolean,
-  owner text, folder_digest text, has_bundle boolean, key_owner text, key text, key_digest text, objects text[], part_kind smallint, part_node text,
+  owner text, folder_digest text, has_bundle boolean, key_owner text, tenant_owner text, key text, key_digest text, objects text[], part_kind smallint, part_node text,
   tenant text, quota_keys text[], named json, line text, delay_ms bigint, asked_start bigint,
   block_bytes int, block_digest text, compressed boolean, data_offset int, data_length int`;
 
@@ -74,7 +77,9 @@ export function createJobsInsert(jobs: readonly NewJob[]): Sql {
     given as (select * from asked where has_code),
     key as (
       insert into submission_keys (owner, key, job, digest)
-      select key_owner, key, id, key_digest from given where key is not null order by key_owner, key
+      select key_owner, key, id, key_digest from given
+      where key is not null and not exists (select from submission_keys k where k.owner = tenant_owner and k.key = given.key)
+      order by key_owner, key
       on conflict do nothing returning job),
     inserted as (
       insert into jobs (${jobColumns}, cut, created_at, start_at, is_asleep)
@@ -99,10 +104,11 @@ export function createJobsInsert(jobs: readonly NewJob[]): Sql {
     from (asked left join inserted using (id)) j`;
 }
 
-function toGivenJson({ request, first, block }: NewJob, offset: number) {
+function toGivenJson({ request, first, block, sharesKey }: NewJob, offset: number) {
   const { spec, key, objects, startOn } = request;
   const { job, name, code, functions, options, command } = spec;
   const only = findOnlyPart(request, first);
+  const tenantOwner = key && toTenantOwner(key, options.tenant);
   return {
     id: job,
     name: toColumnText(name),
@@ -125,7 +131,8 @@ function toGivenJson({ request, first, block }: NewJob, offset: number) {
     folder_digest: toFolderDigest(options.origin?.folder),
     ...toSchedulingJson(spec),
     has_bundle: spec.bundle !== undefined,
-    key_owner: key?.owner,
+    key_owner: sharesKey === true ? tenantOwner : key?.owner,
+    tenant_owner: tenantOwner,
     key: key?.key,
     key_digest: key?.digest,
     objects,

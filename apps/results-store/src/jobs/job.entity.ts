@@ -63,4 +63,6 @@ export class JobEntity {
   @Column('int', { nullable: true }) input_of!: number | null;
   @Column('int', { array: true, nullable: true }) results_of!: number[] | null;
   @Column('bigint') kept!: number;
+  /** The highest number among the deleted resubmissions of this job. */
+  @Column('int', { nullable: true }) deleted_retry!: number | null;
 }

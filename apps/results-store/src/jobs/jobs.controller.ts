@@ -5,6 +5,7 @@ import {
   changeJob,
   createJob,
   expireJob,
+  findNewestRetry,
   getJob,
   listJobRows,
   listJobs,
@@ -81,6 +82,11 @@ export class JobsController {
   @HandlesRequest(createJob)
   createJob(request: RequestOf<typeof createJob>, { raw }: CallContext): Promise<ReplyOf<typeof createJob>> {
     return this.jobCreation.createJob(request, raw);
+  }
+
+  @HandlesRequest(findNewestRetry)
+  findNewestRetry(request: RequestOf<typeof findNewestRetry>): Promise<ReplyOf<typeof findNewestRetry>> {
+    return this.jobCreation.findNewestRetry(request);
   }
 
   @HandlesRequest(listJobRows)

@@ -13,13 +13,13 @@ import {
   type ObjectLiteral,
 } from 'typeorm';
 import { encodeOutputKind } from '../database/codes.js';
-import { Database } from '../database/database.service.js';
+import { Database, type Query } from '../database/database.service.js';
 import { isOlderThan } from '../database/sql.js';
 import { jobTables } from '../entities.js';
 import { BlockEntity } from '../inputs/block.entity.js';
 import { IdempotencyKeyEntity } from '../jobs/idempotency-key.entity.js';
 import { JobEntity } from '../jobs/job.entity.js';
-import { lockReferences } from '../jobs/resubmissions.js';
+import { lockReferences, recordDeletedRetries } from '../jobs/resubmissions.js';
 import { BlobEntity } from '../objects/blob.entity.js';
 import { OBJECT_STORAGE } from '../objects/object-storage.module.js';
 import { JobObjectEntity } from '../objects/object.entity.js';
@@ -71,7 +71,7 @@ export class RetentionRepository {
         .getMany();
       if (retries.length > 0) return { outcome: 'referenced', retries: retries.map(({ id }) => id) };
       await expireObjects(entities, [job], { keepsLayer: false });
-      await hideJobs(entities, [job]);
+      await hideJobs(entities, query, [job]);
       return { outcome: 'deleted' };
     });
   }
@@ -152,8 +152,12 @@ const selectKeys = (entities: EntityManager, alias: string) =>
  * Deletes jobs from `jobs`, before their rows in other tables. So no client can read an incomplete result while the other rows are being
  * deleted. The caller must hold the lock on the references, so that no other transaction hides the same jobs.
  */
-async function hideJobs(entities: EntityManager, jobs: readonly JobKey[]): Promise<void> {
+async function hideJobs(entities: EntityManager, query: Query, jobs: readonly JobKey[]): Promise<void> {
   if (jobs.length === 0) return;
+  await recordDeletedRetries(
+    query,
+    jobs.map(({ no }) => no),
+  );
   await entities.delete(JobEntity, { no: anyOf(jobs) });
   await entities.insert(
     DeletedJobEntity,
@@ -202,9 +206,9 @@ function hideOld(db: Database, keptMs: number): Promise<{ hidden: JobKey[]; redu
         .limit(batchMax);
     await lockReferences(query);
     const jobs = await selectOlder(keptMs).getMany();
-    await hideJobs(entities, jobs);
+    await hideJobs(entities, query, jobs);
     const samples = await selectOlder(sampleKeptMs).andWhere('job.is_sample').getMany();
-    await hideJobs(entities, samples);
+    await hideJobs(entities, query, samples);
     const selectUnkept = (condition: string) =>
       selectOlder(limits.unkeptJobMs)
         .addSelect('job.code')
@@ -215,7 +219,7 @@ function hideOld(db: Database, keptMs: number): Promise<{ hidden: JobKey[]; redu
     await keepOnlyLog(entities, reported);
     const unkept = await selectUnkept(`not ${hasReport}`);
     await expireObjects(entities, unkept, { keepsLayer: true });
-    await hideJobs(entities, unkept);
+    await hideJobs(entities, query, unkept);
     return { hidden: [...jobs, ...samples, ...unkept], reduced: reported.length };
   });
 }

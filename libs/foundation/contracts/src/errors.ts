@@ -74,6 +74,7 @@ export const errorCodes = {
   LOCK_LOST: { status: 409, retryable: false, title: 'The lock has expired or was released' },
   IDEMPOTENCY_KEY_IN_USE: { status: 409, retryable: true, title: 'A submission with this key is still being uploaded' },
   IDEMPOTENCY_KEY_REUSED: { status: 422, retryable: false, title: 'The key was used for a different submission' },
+  IDEMPOTENCY_KEY_CANCELLED: { status: 409, retryable: false, title: 'The job of this key was cancelled' },
   BODY_TIMEOUT: { status: 408, retryable: true, title: 'The request body did not arrive in time' },
   PAYLOAD_TOO_LARGE: { status: 413, retryable: false, title: 'Message too large' },
   STORE_UNAVAILABLE: { status: 503, retryable: true, title: 'Database unavailable' },

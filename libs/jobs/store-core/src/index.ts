@@ -43,6 +43,7 @@ export {
 } from './core/locks.js';
 export { takeItemsPage, takeOutputPage, type ItemBlock, type StoredOutputRow } from './core/pages.js';
 export { toCommandRun } from './core/command-run.js';
+export { type Relative, checkOnlyRetry, chooseNewestRetry } from './core/retries.js';
 export { compareKey, type KeyQuery } from './core/idempotency-key.js';
 export { toJobGroup } from './core/job-groups.js';
 export * from './core/quotas.js';

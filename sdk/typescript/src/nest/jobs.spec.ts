@@ -151,6 +151,29 @@ describe('the jobs of a provider without a cluster', () => {
     await confined.app.close();
   });
 
+  it('are retried once, however often a user asks', async () => {
+    const { app, controller } = await start();
+    const failed = await controller.jobs.submit('charge', ['at first'], { retries: 0 });
+    await failed.wait().catch(() => undefined);
+    const [first, second] = await Promise.all([failed.retry(), failed.retry()]);
+    await first.wait();
+    for (const { id } of [second, await failed.retry()]) expect(id).toBe(first.id);
+    await app.close();
+  });
+
+  it('keep their start time in a retry, and the key of each tenant, which refuses a job after a cancellation', async () => {
+    const { app, controller } = await start();
+    const remind = (tenant: string) =>
+      controller.jobs.submit('save', [{ id: 1 }], { tenant, idempotencyKey: 'reminder', delayMs: 3_600_000 });
+    const one = await remind('a');
+    const other = await remind('b');
+    await one.cancel();
+    await expect(remind('a')).rejects.toMatchObject({ problem: { code: 'IDEMPOTENCY_KEY_CANCELLED' } });
+    expect((await remind('b')).id).toBe(other.id);
+    expect((await (await one.retry()).status()).startAt).toBe((await one.status()).startAt);
+    await app.close();
+  });
+
   it('have the types of the method', async () => {
     const { app, controller } = await start();
     const job = await controller.jobs.submit('save', [{ id: 5 }]);

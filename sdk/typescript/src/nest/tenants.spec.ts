@@ -56,7 +56,7 @@ describe('a delayed job without a cluster', () => {
     expect(starts).toEqual(['ada 3600']);
   });
 
-  it('can be moved until it starts, and cancelled without leaving a timer', async () => {
+  it('can be moved until it starts, and cancelled without leaving a timer, and keeps its start in a retry', async () => {
     const { jobs } = await start();
     const moved = await jobs.submit('send', ['ada'], { delayMs: 60_000 });
     const cancelled = await jobs.submit('send', ['bob'], { delayMs: 60_000 });
@@ -67,8 +67,8 @@ describe('a delayed job without a cluster', () => {
     await pass(1);
     expect(jest.getTimerCount()).toBe(0);
     await cancelled.retry();
-    await pass(1);
-    expect(starts).toEqual(['ada 5', 'bob 6']);
+    await pass(60);
+    expect(starts).toEqual(['ada 5', 'bob 60']);
   });
 
   it.each<[PoolSubmitOptions, string]>([

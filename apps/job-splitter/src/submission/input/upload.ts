@@ -7,7 +7,7 @@ import { apiLimits } from '../../shared/config.js';
 import type { Block, InputBlocks } from '../block-builder.js';
 import type { JobCreatorService, NewJob } from '../job-creator.service.js';
 import { sha256Hex } from '../code/scripts.service.js';
-import { createKeyReusedFault } from '../idempotency-key.js';
+import { checkKeyHolder } from '../idempotency-key.js';
 
 /** Time for which a running upload waits for an unavailable store (ms). */
 const uploadTimeoutMs = apiLimits.storeAwayMaxMs;
@@ -145,9 +145,9 @@ export class Upload {
 
   /** Returns the earlier job if it has the same body as this upload. Nothing is stored. */
   async #findSameJob({ job: held, digest }: Earlier): Promise<JobRecord> {
-    if (this.job.keyed?.getKey().digest !== digest) throw createKeyReusedFault(held.spec.job);
-    const { body } = await this.store.ask(getJob, { job: held.spec.job });
-    return body.job ?? held;
+    const { job = held } = (await this.store.ask(getJob, { job: held.spec.job })).body;
+    checkKeyHolder(job, this.job.keyed?.getKey().digest === digest);
+    return job;
   }
 
   async #sendFirst(): Promise<void> {

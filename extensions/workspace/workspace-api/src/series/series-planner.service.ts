@@ -100,6 +100,10 @@ function omitOtherSplits(series: Series, { retry }: JobSpec): Series {
 const hasItemsAtStart = ({ input }: JobSpec): boolean =>
   (input.kind === 'blocks' || input.kind === 'range') && getOpenInput({ input }) === undefined;
 
+/** Returns whether the series decides which items a resubmission of this job skips. */
+export const canCompareItems = (spec: JobSpec): boolean =>
+  ['blocks', 'range'].includes(spec.input.kind) && !spec.functions.reduce && spec.retry?.isSplit !== true;
+
 /** For the store, a resubmission with copied results runs all items that it is not told to skip. */
 const toKeepingSpec = (spec: JobSpec, { jobs }: Series): JobSpec =>
   spec.retry

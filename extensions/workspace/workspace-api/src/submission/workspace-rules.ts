@@ -10,7 +10,7 @@ import {
 } from '@das/app-job-splitter/extension';
 import { type JobRecord, type JobSpec, type Submission, type TokenScope, hasScope, hasTrait } from '@das/contracts';
 import { Injectable } from '@nestjs/common';
-import { SeriesPlannerService } from '../series/series-planner.service.js';
+import { SeriesPlannerService, canCompareItems } from '../series/series-planner.service.js';
 import { permitHostPrograms } from './host-programs.js';
 import { checkSupport } from './refusals.js';
 
@@ -34,6 +34,10 @@ export class WorkspaceRules implements SubmissionRules {
   identify(submission: CheckedSubmission): CheckedSubmission {
     const { workspace, workspaceName } = submission;
     return { ...submission, workspace: { ...workspace, id: workspaceName ?? workspace!.id } };
+  }
+
+  listComparedJobs({ series }: CheckedSubmission, earlier: JobSpec): readonly string[] | undefined {
+    return canCompareItems(earlier) ? series?.jobs.map(({ job }) => job) : undefined;
   }
 
   completeSpec(spec: JobSpec, { submission, caller, earlier }: SubmissionFacts): JobSpec {

@@ -62,7 +62,8 @@ const isOpen = z.boolean().optional().describe('the request comes from the clien
  * Creates a job and stores its code, in one transaction. If the input is small, the request contains it as raw bytes, and the store saves
  * these bytes as the job's only block.
  * If a job with this ID already exists, returns that job. If the idempotency key belongs to another job, creates nothing and returns that
- * other job. `key` then states whether the two submissions are the same.
+ * other job. `key` then states whether the two submissions are the same. A key belongs to its owner and to the tenant of the job.
+ * A retry that keeps results fails with JOB_UNFINISHED unless it continues the job that {@link findNewestRetry} returns.
  */
 export const createJob = defineOperation(
   'store.create-job',
@@ -128,6 +129,16 @@ export const appendBlock = defineOperation(
       needsControl: attempt?.job !== job || isOpen === true || (startOn ?? objects) !== undefined,
     }),
   },
+);
+
+/**
+ * Finds the job that knows which items of `job` are finished: the newest job that descends from it by retries, or else `job` itself.
+ * If the user's `key` has created a retry, the reply is the job that this retry continues, so that a repeated request finds that retry.
+ */
+export const findNewestRetry = defineOperation(
+  'store.find-newest-retry',
+  z.object({ job: jobIdSchema, key: storedKeySchema.optional() }),
+  z.object({ job: jobIdSchema, isOutdated: z.boolean().describe('a still newer retry was deleted') }),
 );
 
 /**

@@ -1,6 +1,7 @@
 import type { Migration } from './migration.js';
 import { consumerGroups } from './migrations/consumer-groups.js';
 import { databaseIdentity } from './migrations/database-identity.js';
+import { deletedRetries } from './migrations/deleted-retries.js';
 import { endedJobs } from './migrations/ended-jobs.js';
 import { initial } from './migrations/initial.js';
 import { jobMetrics } from './migrations/job-metrics.js';
@@ -28,6 +29,7 @@ export const migrations: readonly Migration[] = [
   setAsideJobs,
   places,
   tenants,
+  deletedRetries,
 ];
 
 /** Returns whether the migrations that have run on a database stop before the last one of 0.3.0. A new database has run none. */

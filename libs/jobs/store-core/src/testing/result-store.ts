@@ -48,6 +48,7 @@ export const storeOperations = {
   readTimeline: { operation: contracts.readTimeline },
   changeJob: { operation: contracts.changeJob },
   cancelJob: { operation: contracts.cancelJob },
+  findNewestRetry: { operation: contracts.findNewestRetry },
   deleteJob: { operation: contracts.deleteJob },
   acquireLock: { operation: contracts.acquireLock },
   renewLock: { operation: contracts.renewLock },

@@ -32,15 +32,23 @@ export class LocalConnection extends Connection {
     return job === undefined ? super.openJob(id) : new Job(this, job);
   }
 
-  /** Starts a job, or returns the job that has the key. `input` stands for its function and items. @throws ProblemError. */
-  startJob(plan: LocalPlan, key: string | undefined, input: string): LocalJob {
-    const held = key === undefined ? undefined : this.#keys.get(key);
+  /** Returns the job that has the key of this tenant. `input` stands for its function and items. @throws ProblemError. */
+  findByKey(plan: LocalPlan, key: string | undefined, input: string): LocalJob | undefined {
+    const held = key === undefined ? undefined : this.#keys.get(toTenantKey(plan, key));
+    if (held?.job.isCancelled === true)
+      throw createProblem('IDEMPOTENCY_KEY_CANCELLED', `the key belongs to job ${held.job.id}, which was cancelled`);
     if (held !== undefined && held.input !== input)
       throw createProblem('IDEMPOTENCY_KEY_REUSED', `the key belongs to job ${held.job.id}, which has other items`);
-    if (held !== undefined) return held.job;
+    return held?.job;
+  }
+
+  /** Starts a job, or returns the job that has the key. @throws the errors of {@link findByKey}. */
+  startJob(plan: LocalPlan, key: string | undefined, input: string): LocalJob {
+    const held = this.findByKey(plan, key, input);
+    if (held !== undefined) return held;
     const job = new LocalJob(this, `j-local${String(this.#jobs.size + 1).padStart(5, '0')}`, plan);
     this.#jobs.set(job.id, job);
-    if (key !== undefined) this.#keys.set(key, { job, input });
+    if (key !== undefined) this.#keys.set(toTenantKey(plan, key), { job, input });
     void job.run().then((view) => this.#announce(view));
     return job;
   }
@@ -71,3 +79,5 @@ export class LocalConnection extends Connection {
     for (const changes of this.#readers) changes.notify();
   }
 }
+
+const toTenantKey = ({ schedule }: LocalPlan, key: string): string => JSON.stringify([schedule.tenant, key]);

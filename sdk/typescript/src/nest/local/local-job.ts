@@ -41,7 +41,8 @@ const isLast = (thrown: unknown): boolean => isFinal(thrown) || readPause(thrown
 interface LocalOwner {
   readonly clock: Clock;
   readonly quotas: LocalQuotas;
-  startJob(plan: LocalPlan, key: string | undefined, input: string): JobSource;
+  findByKey(plan: LocalPlan, key: string | undefined, input: string): LocalJob | undefined;
+  startJob(plan: LocalPlan, key: string | undefined, input: string): LocalJob;
 }
 
 /** A job that runs its items one after the other in this process, for a test. It repeats a failed item at once, unless that has paused its quota. */
@@ -52,6 +53,8 @@ export class LocalJob implements JobSource {
   readonly #createdAt: string;
   readonly #schedule: LocalSchedule;
   #repeated = 0;
+  /** The retry that continues this job. */
+  #next: LocalJob | undefined;
   #end: Pick<JobView, 'state' | 'finishedAt' | 'failure'> | undefined;
 
   constructor(
@@ -62,6 +65,10 @@ export class LocalJob implements JobSource {
     this.facts = plan.facts;
     this.#createdAt = this.#formatNow();
     this.#schedule = new LocalSchedule(owner.quotas, owner.clock, plan.schedule);
+  }
+
+  get isCancelled(): boolean {
+    return this.#end?.state === 'cancelled';
   }
 
   /** Runs the items until the job ends or is cancelled. Resolves with the ended job, and never fails. */
@@ -112,14 +119,13 @@ export class LocalJob implements JobSource {
     return this.read();
   }
 
-  retry(key: string | undefined): Promise<JobSource> {
-    const { id, plan } = this;
-    const kept = this.#outcomes.map((outcome) => ('read' in outcome ? outcome : undefined));
-    if (this.#end === undefined) return Promise.reject(createProblem('JOB_UNFINISHED', `job ${id} is running`));
-    if (this.#end.state === 'succeeded' && !kept.includes(undefined))
-      return Promise.reject(createProblem('RETRY_NOTHING', `all items of job ${id} have succeeded`));
-    const schedule = { ...plan.schedule, delayMs: undefined, startAt: undefined };
-    return Promise.resolve(this.owner.startJob({ ...plan, schedule, retry: { of: id, kept } }, key, `retry of ${id}`));
+  /** As in a cluster, it continues the newest retry, and returns that retry if it runs or has finished all items. */
+  async retry(key: string | undefined): Promise<JobSource> {
+    const { id } = this;
+    if (this.#end === undefined) throw createProblem('JOB_UNFINISHED', `job ${id} is running`);
+    if (this.#isComplete()) throw createProblem('RETRY_NOTHING', `all items of job ${id} have succeeded`);
+    const input = `retry of ${id}`;
+    return this.owner.findByKey(this.plan, key, input) ?? this.#continue(key, input);
   }
 
   waitInTurn({ follow }: TurnRequest): Promise<JobView> {
@@ -141,6 +147,20 @@ export class LocalJob implements JobSource {
 
   readOutput(): never {
     throw new TypeError(`job ${this.id} runs no command, so it has no output`);
+  }
+
+  #continue(key: string | undefined, input: string): LocalJob {
+    if (this.#next !== undefined) return this.#next.#continue(key, input);
+    if (this.#end === undefined || this.#isComplete()) return this;
+    const { id, plan } = this;
+    const own = this.#outcomes.map((outcome) => ('read' in outcome ? outcome : undefined));
+    const kept = plan.items.map((_, item) => own[item] ?? plan.retry?.kept[item]);
+    const schedule = { ...plan.schedule, delayMs: undefined, startAt: this.#schedule.findFutureStart() };
+    return (this.#next = this.owner.startJob({ ...plan, schedule, retry: { of: id, kept } }, key, input));
+  }
+
+  #isComplete(): boolean {
+    return this.#end?.state === 'succeeded' && this.#listFailures().length === 0;
   }
 
   async #runItems(): Promise<void> {

@@ -83,6 +83,12 @@ export class LocalSchedule {
     this.quotas.review();
   }
 
+  /** Returns the start time, unless it has passed. */
+  findFutureStart(): string | undefined {
+    const { notBefore } = this.#start;
+    return notBefore > this.clock.now() ? toIsoString(notBefore) : undefined;
+  }
+
   stop(): void {
     this.#stop.abort();
   }

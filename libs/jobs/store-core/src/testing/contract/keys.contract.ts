@@ -32,6 +32,25 @@ export function keyRules(given: NewScenario): void {
       expect(await s.drainEvents()).toEqual(['running 1', 'running 1', 'running 1']);
     });
 
+    it('belong to their tenant, also under concurrent submissions, and after the job of the first one is deleted', async () => {
+      const submitFor = async (tenant: string | undefined, store = s.store) =>
+        (await submit(s, createJobSpec({ options: { tenant } }), body, 'k', 'cluster', store)).job.spec.job;
+      const first = await submitFor('a');
+      const tenants = ['a', 'b', undefined, 'c'];
+      const submitAll = (store = s.store) => Promise.all(tenants.map((tenant) => submitFor(tenant, store)));
+      const [jobs, concurrent] = await Promise.all([submitAll(), submitAll(s.other)]);
+      expect({ first: jobs[0], distinct: new Set(jobs).size, concurrent }).toEqual({
+        first,
+        distinct: 4,
+        concurrent: jobs,
+      });
+      await s.store.cancelJob({ job: first, reason: 'enough' });
+      await s.store.deleteJob({ job: first });
+      expect(await submitFor('b')).toBe(jobs[1]);
+      const [again, ...others] = await submitAll();
+      expect({ isNew: !jobs.includes(again!), others }).toEqual({ isNew: true, others: jobs.slice(1) });
+    });
+
     it('recognize a creation whose reply was lost', async () => {
       const spec = createJobSpec();
       await submit(s, spec, body);

@@ -170,6 +170,45 @@ export function resubmissionRules(given: NewScenario): void {
       expect(await s.readOutput(job)).toBe(createLines(0, 10));
     });
 
+    it('is created once for concurrent requests to two instances', async () => {
+      const of = await failedJob(s);
+      const create = (store: Scenario['store']) => {
+        const spec = createJobSpec({ input: { kind: 'blocks' }, retry: { of, items: 'failed' } });
+        return store.createJob({ spec, codeText: code, items: 10 }, none).then(
+          ({ job }) => job.spec.job,
+          ({ code }: { code: string }) => code,
+        );
+      };
+      const replies = await Promise.all([s.store, s.other, s.store, s.other].map(create));
+      const { job } = await s.store.findNewestRetry({ job: of });
+      expect(replies.filter((reply) => reply !== 'JOB_UNFINISHED')).toEqual([job]);
+    });
+
+    it.each(['failed', 'all'] as const)(
+      'of %s items is the newest one, and is missed after its deletion',
+      async (items) => {
+        const first = await failedJob(s);
+        const second = await retry(s, first);
+        await s.store.cancelJob({ job: second, reason: 'enough' });
+        const third = await retry(s, second, items);
+        expect(await s.store.findNewestRetry({ job: first })).toEqual({ job: third, isOutdated: false });
+        await s.store.cancelJob({ job: third, reason: 'enough' });
+        await s.store.deleteJob({ job: third });
+        expect(await s.store.findNewestRetry({ job: first })).toEqual({ job: second, isOutdated: true });
+        const fourth = await retry(s, first, 'all');
+        expect(await s.store.findNewestRetry({ job: second })).toEqual({ job: fourth, isOutdated: false });
+      },
+    );
+
+    it('is found again by its key', async () => {
+      const of = await failedJob(s);
+      const spec = createJobSpec({ owner: 'ann', input: { kind: 'blocks' }, retry: { of, items: 'failed' } });
+      await s.store.createJob({ spec, codeText: code, items: 10, key: { owner: 'ann', key: 'k' } }, none);
+      const find = async (owner: string) => (await s.store.findNewestRetry({ job: of, key: { owner, key: 'k' } })).job;
+      expect(await find('ann')).toBe(of);
+      expect(await find('bob')).toBe(spec.job);
+    });
+
     it('is rejected if the job was deleted', async () => {
       await expect(retry(s, 'gone' as JobId)).rejects.toMatchObject({ code: 'JOB_NOT_FOUND' });
     });

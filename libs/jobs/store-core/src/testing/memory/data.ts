@@ -45,6 +45,9 @@ export interface MemoryJob {
   inputOf: MemoryJob | undefined;
   /** Earlier jobs whose results also belong to the result of this job. Only set for a retry. */
   resultsOf: readonly MemoryJob[];
+  /** The position of a retry among the jobs with its input, and the highest one among the deleted retries of this job. */
+  retryNo?: number;
+  deletedRetry?: number;
   /** Number of items whose results come from earlier jobs. */
   kept: number;
   /** Number of committed items that the client counts as failed. */

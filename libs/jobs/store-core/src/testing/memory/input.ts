@@ -10,11 +10,12 @@ import {
 } from '../../core/input.js';
 import { createLeaseFailure, decideExpiry, mayStartBlock } from '../../core/open-jobs.js';
 import { takeItemsPage } from '../../core/pages.js';
-import { type StoredPart, createPart, isPartOpen, toOpenPart } from '../../core/parts.js';
+import { isPartOpen, toOpenPart } from '../../core/parts.js';
 import { createBundleNotFoundFault, checkBlock, checkDigest, checkSpec } from '../../rules/request-checks.js';
 import { needsAdmission } from '../../core/quotas.js';
 import { findStartTime } from '../../rules/job-times.js';
 import { findEarlier, findQuotas, setQuotas, toLeaderRecord } from './quotas.js';
+import { continueJob, recordDeletion } from './retries.js';
 import { findCopies } from './objects.js';
 import { pages, formatRestartNote } from '../../rules/reply-pages.js';
 import { releaseKey, findJobByKey, sealKey, claimKey, compareStoredKey } from './idempotency-keys.js';
@@ -67,7 +68,7 @@ export const createJob: MemoryOperation<'createJob'> = (context, request, raw) =
     kept: 0,
     objects: new Set(request.objects),
   };
-  if (spec.retry !== undefined) continueJob(job, requireJob(context, spec.retry.of), spec.retry.items);
+  if (spec.retry !== undefined) continueJob(context, job, spec.retry);
   if (spec.bundle === undefined) context.data.blobs.set(spec.code, new TextEncoder().encode(codeText));
   context.data.jobs.set(spec.job, job);
   job.isAsleep = isAsleep(toJobRecord(job, context));
@@ -94,22 +95,6 @@ function startJob(
   job.cut = job.items;
   return { term, part: toOpenPart(part) };
 }
-
-/** Connects a retry with the job that it continues. Each range without a result becomes an open part. */
-function continueJob(job: MemoryJob, before: MemoryJob, items: 'failed' | 'all'): void {
-  job.inputOf = before.inputOf ?? before;
-  if (items === 'all') return;
-  const gaps = [...before.parts.values()].filter(isGap).map(({ from, to, failure }) => ({
-    ...createPart('map', from, to, 0),
-    ...(failure?.code === 'REMOTE_REFUSED' && { pin: {} }),
-  }));
-  job.parts = new Map(gaps.map((part) => [part.part, part]));
-  job.cut = before.cut;
-  job.kept = gaps.reduce((kept, { from, to }) => kept - (to - from), before.cut);
-  job.resultsOf = [before, ...before.resultsOf];
-}
-
-const isGap = ({ kind, state }: StoredPart): boolean => kind === 'map' && (state === 'failed' || state === 'cancelled');
 
 export const appendBlock: MemoryOperation<'appendBlock'> = (context, request, raw) => {
   const job = requireJob(context, request.job);
@@ -193,6 +178,7 @@ export const deleteJob: MemoryOperation<'deleteJob'> = (context, request) => {
   if (retries.length > 0) return { outcome: 'referenced', retries: retries.slice(0, pages.retriesMax) };
   context.data.jobs.delete(request.job);
   releaseKey(context, request.job);
+  recordDeletion(job);
   return { outcome: 'deleted' };
 };
 

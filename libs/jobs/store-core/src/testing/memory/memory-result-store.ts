@@ -13,6 +13,7 @@ import * as nodes from './nodes.js';
 import * as objects from './objects.js';
 import * as rows from './rows.js';
 import { reserveStarts } from './quotas.js';
+import { findNewestRetry } from './retries.js';
 import { readTimeline } from './timeline.js';
 import * as tokens from './tokens.js';
 import * as views from './views.js';
@@ -35,6 +36,7 @@ const handlers = {
   changeJob,
   findLiveAttempt,
   findLiveAttempts,
+  findNewestRetry,
   readTimeline,
   reserveStarts,
 };
