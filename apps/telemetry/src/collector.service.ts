@@ -45,9 +45,10 @@ export class CollectorService implements OnModuleInit, OnApplicationShutdown {
     this.#own = this.#listenToNodes(this.bus.node);
     if (!this.reporter.isWorker)
       this.#own.push(
-        listen(this.bus, jobsWaiting, ({ wantedSlots }) =>
-          this.view.recordWantedSlots(wantedSlots, this.clock.monotonic()),
-        ),
+        listen(this.bus, jobsWaiting, ({ jobs, wantedSlots }) => {
+          this.view.recordWantedSlots(wantedSlots, this.clock.monotonic());
+          this.view.waiting.record(jobs, this.clock.monotonic());
+        }),
       );
     if (this.reporter.isCollector) this.#others = this.#listenToCluster();
     this.reporter.onDecision(() => this.#update());

@@ -1,5 +1,6 @@
 import {
   Fault,
+  type GroupFilter,
   type ReplyOf,
   type RequestOf,
   type acquireGroupLease,
@@ -8,6 +9,7 @@ import {
   type createConsumerGroup,
   type deleteConsumerGroup,
   describeGroupFilter,
+  isSameFilter,
 } from '@das/contracts';
 import { Injectable } from '@nestjs/common';
 import { Database, type Query } from '../database/database.service.js';
@@ -27,7 +29,7 @@ type Row = ConsumerGroupEntity & { readonly leftMs: number };
 
 const isGroup = ({ owner, group }: GroupKey) => sql`owner = ${owner} and name = ${group}`;
 const leftMs = sql`case when holder is null then 0 else greatest(used_at + ${inline(leaseMs)} - ${nowMs}, 0) end`;
-const parseFilter = ({ filter }: Row) => JSON.parse(filter) as string | null;
+const parseFilter = ({ filter }: Row) => JSON.parse(filter) as GroupFilter;
 
 /**
  * Stores the consumer groups. A position is a number without the ID of its stream. A backup has both tables from the same moment, so the
@@ -121,7 +123,7 @@ export async function commitCursor(query: Query, request: RequestOf<typeof commi
 
 /** Two filters would share one position, so each holder would skip the jobs of the other. */
 function requireFilter(row: Row, { group, filter }: RequestOf<typeof acquireGroupLease>): void {
-  if (parseFilter(row) === filter) return;
+  if (isSameFilter(parseFilter(row), filter)) return;
   throw new Fault(
     'REQUEST_INVALID',
     `the consumer group ${group} handles ${describeGroupFilter(parseFilter(row))}, and cannot change to ${describeGroupFilter(filter)}`,

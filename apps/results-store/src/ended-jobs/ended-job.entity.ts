@@ -39,6 +39,7 @@ export class ConsumerGroupEntity {
 export class SetAsideJobEntity {
   @Column('bigint') set_aside_at!: number;
   @Column('boolean') is_due!: boolean;
+  @Column('bigint') due_at!: number;
   @PrimaryColumn('text') owner!: string;
   @PrimaryColumn('text') group_name!: string;
   @PrimaryColumn('text') job!: JobId;

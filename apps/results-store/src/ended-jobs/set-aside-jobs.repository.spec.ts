@@ -73,7 +73,7 @@ it('keeps a job due until it is removed or fails again, and counts it until it i
   expect(await listDue()).toEqual([second.job]);
   expect((await store.request(countSetAsideJobs, {})).groups).toEqual([{ ...mailer, jobs: 2, first: first.job }]);
   for (const { job } of [first, second]) await store.request(removeSetAsideJob, { ...mailer, job });
-  expect(await store.request(countSetAsideJobs, {})).toEqual({ groups: [] });
+  expect(await store.request(countSetAsideJobs, {})).toMatchObject({ groups: [] });
 });
 
 it('forgets an entry with its job or its group', async () => {
@@ -87,4 +87,52 @@ it('forgets an entry with its job or its group', async () => {
   await store.request(commitGroupCursor, { ...held, release: true });
   await store.request(deleteConsumerGroup, mailer);
   expect(await list()).toEqual({ jobs: [], total: 0 });
+});
+
+it('makes a job due by itself, after a pause that grows with its age', async () => {
+  const ended = await endJob();
+  const pass = (minutes: number) =>
+    postgres.sql(
+      `update set_aside_jobs set set_aside_at = set_aside_at - ${minutes * 60_000}, due_at = due_at - ${minutes * 60_000}`,
+    );
+  await setAside(ended);
+  expect(await listDue()).toEqual([]);
+  await pass(10);
+  expect(await listDue()).toEqual([ended.job]);
+  await setAside(ended);
+  await pass(9);
+  expect(await listDue()).toEqual([]);
+  await pass(2);
+  expect((await list()).jobs).toMatchObject([{ isDue: true }]);
+});
+
+it('keeps a set-aside job beyond the retention, for 30 days', async () => {
+  const kept = await endJob();
+  const other = await endJob();
+  await setAside(kept);
+  const deleteAfter = async (days: number) => {
+    await postgres.sql(`update jobs set finished_at = finished_at - ${days * 86_400_000}`);
+    return store.deleteOld(7 * 86_400_000);
+  };
+  expect(await deleteAfter(29)).toEqual([other.job]);
+  expect(await deleteAfter(2)).toEqual([kept.job]);
+});
+
+it('names the next job of each group whose lease has a holder', async () => {
+  const listBusy = async () => (await store.request(countSetAsideJobs, {})).busy;
+  expect(await listBusy()).toEqual([]);
+  const ended = await endJob();
+  expect(await listBusy()).toEqual([{ ...mailer, job: ended.job }]);
+  await setAside(ended);
+  expect(await listBusy()).toEqual([]);
+  await store.request(redeliverSetAsideJobs, mailer);
+  expect(await listBusy()).toEqual([{ ...mailer, job: ended.job }]);
+  await store.request(commitGroupCursor, { ...held, release: true });
+  expect(await listBusy()).toEqual([]);
+});
+
+it('tells the filter of a method from a name with the same text', async () => {
+  const filter = { method: 'Rows.save' };
+  expect(await openGroup({ group: 'rows', filter })).toMatchObject({ filter });
+  await expect(openGroup({ group: 'rows', filter: 'Rows.save' })).rejects.toThrow('handles the jobs of Rows.save');
 });

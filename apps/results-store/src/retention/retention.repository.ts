@@ -24,7 +24,7 @@ import { BlobEntity } from '../objects/blob.entity.js';
 import { OBJECT_STORAGE } from '../objects/object-storage.module.js';
 import { JobObjectEntity } from '../objects/object.entity.js';
 import { OutputEntity } from '../outputs/output.entity.js';
-import { refersTo } from '../policies/expired-jobs.js';
+import { awaitsHandler, refersTo } from '../policies/expired-jobs.js';
 import { DeletedJobEntity } from './deleted-job.entity.js';
 import { deleteObjects, expireObjects } from './unused-objects.js';
 
@@ -193,7 +193,7 @@ async function clearData(entities: EntityManager, jobs: readonly JobKey[]): Prom
 }
 
 /**
- * Hides old jobs that no other job refers to. Old jobs, samples and jobs with `keep: false` have separate searches, each with an index.
+ * Hides old jobs that no other job and no consumer group needs. Old jobs, samples and jobs with `keep: false` have separate searches, each with an index.
  * `reduced` is the number of jobs that keep only their log.
  */
 function hideOld(db: Database, keptMs: number): Promise<{ hidden: JobKey[]; reduced: number }> {
@@ -201,7 +201,7 @@ function hideOld(db: Database, keptMs: number): Promise<{ hidden: JobKey[]; redu
     const selectOlder = (ms: number) =>
       selectKeys(entities, 'job')
         .where({ finished_at: isOlderThan(ms) })
-        .andWhere(`not exists (select from jobs retry where ${refersTo('job.no')})`)
+        .andWhere(`not exists (select from jobs retry where ${refersTo('job.no')}) and not ${awaitsHandler}`)
         .orderBy('job.finished_at')
         .limit(batchMax);
     await lockReferences(query);

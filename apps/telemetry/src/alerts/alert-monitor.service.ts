@@ -6,6 +6,7 @@ import {
   alertCodes,
   clusterEvents,
   countSetAsideJobs,
+  listReportedItems,
   parsePolicy,
   readPolicies,
 } from '@das/contracts';
@@ -16,6 +17,7 @@ import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShut
 import { AlertRegistry, type Problem } from '../core/alerts/alert-registry.js';
 import { checkCodes, findCheckProblems } from '../core/alerts/cluster-checks.js';
 import { findProblems, toSetAsideProblem } from '../core/alerts/find-problems.js';
+import { GroupWatch } from '../core/alerts/long-waits.js';
 import { TelemetryView } from '../core/view.js';
 import { ReporterService } from '../reporter.service.js';
 import { AlertExchange } from './alert-exchange.js';
@@ -37,7 +39,7 @@ const examineMs = 600_000;
 /** Alerts that each node publishes about itself, because only the affected node notices the problem. */
 const ownCodes: readonly AlertCode[] = ['BUS_UNAVAILABLE'];
 const survivalCodes: readonly AlertCode[] = ['REDUNDANCY_LOST'];
-const groupCodes: readonly AlertCode[] = ['JOB_SET_ASIDE'];
+const groupCodes: readonly AlertCode[] = ['JOB_SET_ASIDE', 'HANDLER_HANGS'];
 const clusterCodes = alertCodes.filter(
   (code) => ![...ownCodes, ...checkCodes, ...survivalCodes, ...groupCodes].includes(code),
 );
@@ -52,8 +54,10 @@ export class AlertMonitorService implements OnApplicationBootstrap, OnApplicatio
   readonly #book = new AlertRegistry();
   readonly #exchange: AlertExchange;
   readonly #store: StoreWatch;
+  readonly #groups = new GroupWatch();
   readonly #stops: Cancel[] = [];
   #storeAskedAt = -Infinity;
+  #blocking: readonly Problem[] = [];
   #services: MissingServices | undefined;
   #isReporter = false;
   #webhook: Webhook | undefined;
@@ -156,14 +160,16 @@ export class AlertMonitorService implements OnApplicationBootstrap, OnApplicatio
       this.#storeAskedAt = now;
       const running = facts.nodes.flatMap(({ jobSlots = {} }) => Object.keys(jobSlots) as JobId[]);
       const hasFreeSlot = facts.nodes.some(({ slots, running, drained }) => running < slots && drained !== true);
-      void this.#store.check([...new Set(running)], hasFreeSlot, at);
+      const { waiting } = this.view;
+      const items = listReportedItems(this.view.listAttempts({}, now).nodes);
+      const hasLongItem = items.some(({ ms }) => ms >= this.#waitMsMax);
+      this.#blocking = hasFreeSlot ? [] : waiting.findBlockingItems(items, this.#waitMsMax, now);
+      void this.#store.check([...new Set(running)], hasFreeSlot, at, (job) => waiting.isRequested(job, hasLongItem));
       void findMissingServices(this.bus).then((found) => (this.#services = found));
     }
     const codes = clusterCodes.filter((code) => !storeCodes.includes(code) || this.#store.checked.includes(code));
-    this.#update(
-      codes,
-      findProblems({ ...facts, ...this.#store.getFacts(at, this.#waitMsMax), services: this.#services }),
-    );
+    const problems = findProblems({ ...facts, ...this.#store.getFacts(at, this.#waitMsMax), services: this.#services });
+    this.#update(codes, [...problems, ...this.#blocking]);
   }
 
   /** If the store does not reply, the alerts stay as they are. DATABASE_UNAVAILABLE reports that problem. */
@@ -182,7 +188,11 @@ export class AlertMonitorService implements OnApplicationBootstrap, OnApplicatio
   async #examineGroups(): Promise<void> {
     if (!this.#isReporter) return;
     const reply = await this.bus.request(countSetAsideJobs, {}, { once: true }).catch(() => undefined);
-    if (reply) this.#update(groupCodes, reply.body.groups.map(toSetAsideProblem));
+    if (reply === undefined) return;
+    const { groups, busy = [] } = reply.body;
+    const active = this.read().filter(({ code, until }) => code === 'HANDLER_HANGS' && until === undefined);
+    const hung = this.#groups.update(busy, new Set(active.map(({ job }) => job)), this.#waitMsMax, this.clock.now());
+    this.#update(groupCodes, [...groups.map(toSetAsideProblem), ...hung]);
   }
 
   #update(codes: readonly AlertCode[], problems: readonly Problem[]): void {

@@ -1,6 +1,8 @@
 import {
   type Alert,
   Fault,
+  type NodeAttempt,
+  type Waiting,
   clusterActivity,
   clusterEvents,
   coordinator,
@@ -8,6 +10,7 @@ import {
   currentTerm,
   examineReplication,
   executorHeartbeat,
+  jobsWaiting,
   listJobRows,
   listMembers,
   listMissingServices,
@@ -68,6 +71,7 @@ describe('alerts', () => {
   let logged: string[];
   const running: RunningService[] = [];
   let waiting: JobId[];
+  let attempts: NodeAttempt[];
   let hasLeader: boolean;
   let isStoreLost: boolean;
   let missing: ServiceName[];
@@ -84,7 +88,7 @@ describe('alerts', () => {
   /** Advances the clock while the given nodes send heartbeats. The first of these nodes is the leader. */
   const pass = async (seconds: number, nodes: readonly NodeId[]): Promise<void> => {
     for (let i = 0; i < seconds; i++) {
-      for (const node of nodes) bus.publish(executorHeartbeat, createHeartbeat(node));
+      for (const node of nodes) bus.publish(executorHeartbeat, createHeartbeat(node, { attempts }));
       if (hasLeader) bus.publish(coordinator, { leader: nodes[0]!, term: 1, resigned: false, trustMs: 1 });
       await clock.advanceAsync(1_000);
       await flushPromises();
@@ -100,6 +104,7 @@ describe('alerts', () => {
     receiver = new Receiver();
     logged = [];
     waiting = [];
+    attempts = [];
     hasLeader = true;
     isStoreLost = false;
     url = await receiver.listen();
@@ -121,6 +126,7 @@ describe('alerts', () => {
         state: 'running' as const,
         sealed: true,
         paused: job === 'j-paused',
+        startAt: job === 'j-delayed' ? 2 : 1,
         items: 5,
         committed: 0,
         failed: 0,
@@ -286,11 +292,39 @@ describe('alerts', () => {
     expect(await codes()).toEqual(['JOB_SET_ASIDE ended']);
   });
 
-  it('does not report a paused job', async () => {
-    waiting = ['j-paused' as JobId];
+  const announce = (reason: Omit<Waiting, 'text'>): void =>
+    bus.publish(jobsWaiting, { jobs: [{ job: 'j-1' as JobId, waiting: { ...reason, text: '' } }] });
+
+  it('does not report a job that is paused, is delayed, or waits for its rate', async () => {
+    waiting = ['j-paused', 'j-delayed', 'j-1'] as JobId[];
     await start(a);
+    await pass(5, [a]);
+    announce({ code: 'quota' });
     await pass(75, [a]);
-    expect(await codes()).not.toContain('JOB_WAITS');
+    expect(await codes()).toEqual([]);
+  });
+
+  it('names the items that keep other jobs from all slots', async () => {
+    const running = { job: 'j-7', generation: 1, attempt: 1, phase: 'running', items: 0, runningMs: 1e5, itemMs: 1e5 };
+    attempts = ['map:0-1', 'map:1-2'].map((part) => ({ ...running, part }) as NodeAttempt);
+    await start(a);
+    await pass(70, [a]);
+    expect(await codes()).toEqual([]);
+    announce({ code: 'slots', used: 0 });
+    await pass(70, [a]);
+    const text = expect.stringContaining('item 1 of job j-7 on node-a, item 2 of job j-7 on node-a') as string;
+    expect((await bus.request(clusterActivity, {})).body.alerts).toMatchObject([{ code: 'ITEMS_BLOCK', text }]);
+  });
+
+  it('reports a group that stays at one job, but not one that is merely busy', async () => {
+    let handled = 0;
+    const busy = (group: string, no: number) => ({ owner: 'ann', group, job: `j-${no}` as JobId });
+    await start(a);
+    await bus.handle(countSetAsideJobs, async () => ({ groups: [], busy: [busy('hung', 0), busy('slow', ++handled)] }));
+    await pass(55, [a]);
+    expect(await codes()).toEqual([]);
+    await pass(30, [a]);
+    expect((await bus.request(clusterActivity, {})).body.alerts).toMatchObject([{ code: 'HANDLER_HANGS', job: 'j-0' }]);
   });
 
   it('publishes alerts as events, which clients can read for a day', async () => {

@@ -1,11 +1,11 @@
-import { type Alert, type AlertCode, type StoredRow, currentTerm, listJobRows } from '@das/contracts';
+import { type Alert, type AlertCode, type StoredRow, currentTerm, listJobRows, rowLimits } from '@das/contracts';
 import { type EpochMs, type JobId, toEpochMs, getErrorMessage } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import type { ClusterFacts } from '../core/alerts/find-problems.js';
 
 /** Timeout for a reply of the results store (ms). */
 const replyMs = 3_000;
-/** Maximum number of waiting jobs that are watched. If there are more, only the newest are watched. */
+/** Maximum number of waiting jobs that are watched. They are taken from the newest ones, which fill one list of the store. */
 const watchedMax = 50;
 
 /** Alerts about problems that only the results store knows. */
@@ -48,16 +48,25 @@ export class StoreWatch {
 
   /**
    * Asks the store whether the database responds, and which jobs wait. `running` are the jobs that use slots. If no slot is free, it is
-   * normal that jobs wait, so none of them counts as a problem.
+   * normal that jobs wait, so none of them counts as a problem. Neither does a job for which `isRequested` returns true.
    */
-  async check(running: readonly JobId[], hasFreeSlot: boolean, now: EpochMs): Promise<void> {
+  async check(
+    running: readonly JobId[],
+    hasFreeSlot: boolean,
+    now: EpochMs,
+    isRequested: (job: JobId) => boolean,
+  ): Promise<void> {
     try {
       await this.bus.request(currentTerm, {}, { timeoutMs: replyMs });
-      const request = { groups: ['waiting' as const], running: [...running], limit: watchedMax };
-      const rows = hasFreeSlot ? (await this.bus.request(listJobRows, request, { timeoutMs: replyMs })).body.rows : [];
+      const request = { groups: ['waiting' as const], running: [...running], limit: rowLimits.rowsMax };
+      const list = hasFreeSlot
+        ? (await this.bus.request(listJobRows, request, { timeoutMs: replyMs })).body
+        : undefined;
+      // The leader does not know a job whose start is far away.
+      const rows = list?.rows.filter(({ job, startAt = 0 }) => startAt <= list.now && !isRequested(job)) ?? [];
       this.#error = undefined;
       this.#checked = storeCodes;
-      this.#watch(rows, now);
+      this.#watch(rows.slice(0, watchedMax), now);
     } catch (error) {
       this.#error = getErrorMessage(error);
       this.#checked = ['DATABASE_UNAVAILABLE'];

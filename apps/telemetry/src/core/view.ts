@@ -10,6 +10,7 @@ import type { EpochMs, NodeId } from '@das/kernel';
 import { Activity, silentMsMax } from './activity.js';
 import { RecentEnds } from './alerts/end-counts.js';
 import type { ClusterFacts } from './alerts/find-problems.js';
+import { WaitingReasons } from './alerts/long-waits.js';
 import { Counters, type Sample, metrics } from './metrics.js';
 import { MembershipFigures } from './membership-figures.js';
 import { LatestHeartbeats } from './latest-heartbeats.js';
@@ -38,6 +39,7 @@ export class TelemetryView {
   readonly #jobs = new RecentEnds<'all'>(300_000);
   readonly #heartbeatGaps = new RecentEnds<NodeId>(60_000);
   readonly activity = new Activity();
+  readonly waiting = new WaitingReasons();
   readonly history = new SlotHistory();
   #term = 0;
   #wanted: { readonly slots: number; readonly at: number } | undefined;
@@ -74,6 +76,7 @@ export class TelemetryView {
   forgetCluster(): void {
     this.#heartbeats.keepOnly(this.self);
     this.activity.clear();
+    this.waiting.record([], 0);
     this.#leaderAt = undefined;
   }
 

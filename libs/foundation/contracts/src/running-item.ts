@@ -1,5 +1,7 @@
+import type { JobId, NodeId } from '@das/kernel';
 import { z } from 'zod';
-import { nameItem } from './part-id.js';
+import type { NodeAttempt } from './execution.js';
+import { nameItem, parsePartId } from './part-id.js';
 import { partKindSchema } from './job.js';
 import { defineNodeOperation } from './operation.js';
 import { jobIdSchema, nodeIdSchema, partIdSchema } from './values/ids.js';
@@ -60,4 +62,28 @@ export const abortNodeItems = defineNodeOperation(
 export function formatRunningItem({ step, item }: RunningItem): string {
   if (item !== undefined) return nameItem(item);
   return step === 'import' ? 'the import of the script' : step;
+}
+
+/** The attempts in the latest heartbeat of a node, and the age of that heartbeat (ms). */
+interface ReportedAttempts {
+  readonly node: NodeId;
+  readonly ageMs: number;
+  readonly attempts: readonly NodeAttempt[];
+}
+
+/** Returns one item for each running attempt in the heartbeats, oldest first. Without `job`, returns the items of all jobs. */
+export function listReportedItems(known: readonly ReportedAttempts[], job?: JobId): RunningDetail[] {
+  const items = known.flatMap((one) =>
+    one.attempts.flatMap((attempt) => (job === undefined || attempt.job === job ? toRunningItem(attempt, one) : [])),
+  );
+  return items.sort((a, b) => b.ms - a.ms);
+}
+
+function toRunningItem(attempt: NodeAttempt, { node, ageMs }: ReportedAttempts): RunningDetail[] {
+  const { job, part, phase, items, itemMs, importing } = attempt;
+  const name = parsePartId(part);
+  if (phase !== 'running' || itemMs === undefined || name === undefined) return [];
+  const step = importing === true ? 'import' : name.kind;
+  const item = step === 'map' && { item: Math.min(name.from + items, name.to - 1) };
+  return [{ job, step, ...item, part, node, ms: Math.round(itemMs + ageMs) }];
 }

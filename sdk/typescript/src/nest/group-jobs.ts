@@ -66,6 +66,7 @@ export class GroupJobs {
         .catch(ignoreDeletedJob);
     };
     return {
+      isSetAside: true,
       confirm: () => lease.confirm(),
       skip: remove,
       save: remove,

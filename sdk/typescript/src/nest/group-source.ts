@@ -1,5 +1,12 @@
 import { hasCode } from '@das/api-client';
-import { type ReplyOf, api, consumerGroupLimits, describeGroupFilter } from '@das/contracts';
+import {
+  type GroupFilter,
+  type ReplyOf,
+  api,
+  consumerGroupLimits,
+  describeGroupFilter,
+  isSameFilter,
+} from '@das/contracts';
 import { GroupJobs } from './group-jobs.js';
 import { GroupLease } from './group-lease.js';
 import { type JobEndedEvent, type JobEndedSource, describeHandler } from './job-ended-listener.js';
@@ -10,25 +17,25 @@ type Grant = NonNullable<ReplyOf<typeof api.acquireGroupLease>['lease']>;
 /** The jobs of a consumer group (ADR 33). It yields jobs only while this replica has the lease. */
 export class GroupSource implements JobEndedSource {
   readonly #subject: string;
-  readonly #filter: string | null;
+  readonly #filter: GroupFilter;
 
   constructor(
     private readonly context: SourceContext,
     private readonly group: string,
   ) {
     this.#subject = describeHandler(context.handler);
-    this.#filter = context.handler.name ?? null;
+    this.#filter = context.handler.filter;
   }
 
   async open(): Promise<void> {
     const { log } = this.context;
     const { isNew, filter } = await this.#create('now');
     if (isNew) log.log(`${this.#subject} has created its group, which begins with the jobs that end from now on`);
-    if (filter === this.#filter) return;
+    if (isSameFilter(filter, this.#filter)) return;
     throw new Error(
       `its group handles ${describeGroupFilter(filter)}, and cannot change to ${describeGroupFilter(this.#filter)}, ` +
         'because old and new replicas would skip the jobs of each other. Give the handler a new group. ' +
-        'If jobs with the old name can still end, keep a handler with the old group and name until they have.',
+        'If jobs that only the old filter matches can still end, keep a handler with the old group and filter until they have.',
     );
   }
 

@@ -4,7 +4,8 @@ import { MetadataScanner, ModulesContainer } from '@nestjs/core';
 import { Das } from '../das.js';
 import { GroupSource } from './group-source.js';
 import { type JobEndedHandler, JobEndedListener, type JobEndedSource, describeHandler } from './job-ended-listener.js';
-import { checkGroups, checkOptions } from './job-ended-options.js';
+import { checkGroups, parseOptions } from './job-ended-options.js';
+import { registerHandlers } from './job-filters.js';
 import { LocalConnection } from './local/local-connection.js';
 import { ON_JOB_ENDED } from './on-job-ended.js';
 import { RunningListeners } from './running-listeners.js';
@@ -17,16 +18,21 @@ type Methods = Record<string, JobEndedHandler['handle']>;
 export class JobEndedHandlers implements OnApplicationBootstrap {
   readonly #clock = new SystemClock();
   readonly #log = new Logger('OnJobEnded');
+  #handlers: JobEndedHandler[] | undefined;
 
   constructor(
     @Inject(Das) private readonly das: Das,
     @Inject(ModulesContainer) private readonly modules: ModulesContainer,
     @Inject(RunningListeners) private readonly running: RunningListeners,
-  ) {}
+  ) {
+    // A hook of the user can submit a job before the listeners start.
+    registerHandlers(das, () => (this.#handlers ??= this.#findHandlers()));
+  }
 
   /** No listener starts unless all can, so that an application whose start has failed can exit. */
   async onApplicationBootstrap(): Promise<void> {
     const handlers = this.#findHandlers();
+    this.#handlers = handlers;
     checkGroups(handlers);
     const listeners = handlers.map((handler) => {
       const stop = new AbortController();
@@ -66,7 +72,7 @@ export class JobEndedHandlers implements OnApplicationBootstrap {
       const metadata = Reflect.getMetadata(ON_JOB_ENDED, prototype![key]!) as { options: unknown } | undefined;
       if (metadata === undefined) return [];
       const label = `${instance.constructor.name}.${key}`;
-      return { ...checkOptions(label, metadata.options), label, handle: (job) => instance[key]!(job) };
+      return { ...parseOptions(label, metadata.options), label, handle: (job) => instance[key]!(job) };
     });
   }
 }

@@ -1,32 +1,39 @@
-import { type Clock, getBackoffMs, getErrorMessage } from '@das/kernel';
+import type { JobView } from '@das/contracts';
+import { type Clock, formatDuration, getBackoffMs, getErrorMessage } from '@das/kernel';
 import { sleep } from '@das/platform/basics';
 import type { LoggerService } from '@nestjs/common';
 import type { EndedJob, EndedJobView } from '../ended-jobs.js';
 import { explainView } from '../hints.js';
-import type { OnJobEndedOptions } from './on-job-ended.js';
+import { readCallName } from '../pool/job-format.js';
+import { type FilteredHandler, explainMissedJob, passesFilter } from './job-filters.js';
 
 /** The pause after a failure doubles from the first to the second value (ms). */
 const pauseMs = { first: 1_000, max: 60_000 };
 /** Number of calls of a handler for one job. With their pauses, they delay the later jobs by 15 s. */
 const triesMax = 5;
+/** A handler that runs for this time is reported (ms). It is the default of the policy `alert-wait`. */
+const hungMs = 300_000;
 
 export type ListenerLog = Pick<LoggerService, 'error' | 'warn' | 'log'>;
 
-/** A method with `@OnJobEnded()`. `label` has its class and its own name. */
-export type JobEndedHandler = OnJobEndedOptions & {
-  readonly label: string;
+/** A method with `@OnJobEnded()`. */
+export interface JobEndedHandler extends FilteredHandler {
+  /** Undefined with `everyReplica`. */
+  readonly group: string | undefined;
   readonly handle: (job: EndedJobView) => unknown;
-};
+}
 
 /** The right of one replica to handle a job. */
 export interface JobClaim {
+  /** The job was set aside before. It gets only one try, so that many such jobs do not delay the new ones. */
+  readonly isSetAside?: boolean;
   /** Returns false if the job now belongs to another replica. */
   confirm(): Promise<boolean>;
   /** Records that the job is handled. */
   save(): Promise<void>;
   /** Records that the job is not meant for the handler. */
   skip(): Promise<void> | void;
-  /** Records that the handler has failed for the job, so that a user can deliver it again. */
+  /** Records that the handler has failed for the job, so that it is delivered again later. */
   setAside(error: string): Promise<void>;
 }
 
@@ -73,13 +80,30 @@ export class JobEndedListener {
 
   /** Returns false if the abort has come before the job was finished. */
   async #deliver({ id, view, claim }: JobEndedEvent): Promise<boolean> {
-    const { name } = this.handler;
     if (view === undefined)
       this.log.warn(`${describeHandler(this.handler)} skips job ${id}, which was deleted before its end was handled`);
-    if (view !== undefined && (name === undefined || view.name === name))
-      return this.#handle(explainView(view as EndedJobView), claim);
+    else if (passesFilter(this.handler.filter, view)) return this.#handle(explainView(view as EndedJobView), claim);
+    else this.#reportMissed(view);
     await claim?.skip();
     return true;
+  }
+
+  /** Another application may have submitted the job, and could not know this handler. */
+  #reportMissed(job: JobView): void {
+    const call = readCallName(job);
+    const message = call === undefined ? undefined : explainMissedJob(this.handler, { call, name: job.name });
+    if (message !== undefined) this.log.error(`job ${job.id}: ${message}`);
+  }
+
+  /** A handler cannot be interrupted, and a second call could repeat its effects. So a hung one is only reported. */
+  async #call(job: EndedJobView): Promise<void> {
+    const message = `${describeHandler(this.handler)} has run for ${formatDuration(hungMs)} for job ${job.id}, and all later jobs wait for it`;
+    const cancel = this.clock.callAfter(hungMs, () => void this.log.error(message));
+    try {
+      await this.handler.handle(job);
+    } finally {
+      cancel();
+    }
   }
 
   /** Only errors of the handler use up its tries, so an outage of the cluster sets no job aside. */
@@ -90,10 +114,10 @@ export class JobEndedListener {
       if (this.signal.aborted) return false;
       if (!isMine) return true;
       try {
-        await this.handler.handle(job);
+        await this.#call(job);
         break;
       } catch (thrown) {
-        if (tries === triesMax) return this.#giveUp(job, claim, thrown);
+        if (tries === triesMax || claim?.isSetAside === true) return this.#giveUp(job, claim, thrown);
         await this.#pauseAfter(`failed for job ${job.id}`, thrown, tries - 1);
         if (this.signal.aborted) return false;
       }
@@ -103,9 +127,9 @@ export class JobEndedListener {
 
   #giveUp({ id }: EndedJobView, claim: JobClaim | undefined, thrown: unknown): Promise<boolean> {
     const next = claim
-      ? `the job is set aside; after you have fixed the cause, run das job set-aside redeliver ${this.handler.group} ${id}`
+      ? `the job is set aside, and is delivered again after a pause, or after das job set-aside redeliver ${this.handler.group} ${id}`
       : 'this replica skips the job';
-    this.#report(`failed ${triesMax} times for job ${id}`, thrown, next);
+    this.#report(`failed ${claim?.isSetAside === true ? 'again' : `${triesMax} times`} for job ${id}`, thrown, next);
     return this.#repeat(`cannot set job ${id} aside`, () => claim?.setAside(getErrorMessage(thrown)));
   }
 

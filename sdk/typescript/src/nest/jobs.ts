@@ -7,6 +7,7 @@ import type { Submitter } from '../pool/caller.js';
 import { readCallName } from '../pool/job-format.js';
 import type { ArgumentsOf, BatchItemsOf, BatchJobOf, ResultOf } from '../pool/pool.js';
 import type { BatchOption, Items, PoolSubmitOptions, Unbatched } from '../types.js';
+import { checkJobName } from './job-filters.js';
 import { joinCallName } from './provider-host.js';
 import type { ProviderClass } from './remote.js';
 
@@ -33,7 +34,7 @@ export class Jobs<T> {
    * Starts a job that calls the method once for each item. Resolves when the cluster has stored all items. Without the option `name`, here
    * or in the pool, the job is named after the method, such as `Rows.save`.
    * @example const job = await this.jobs.submit('save', rows, { idempotencyKey: upload.id, metadata: { user: user.id } });
-   * @throws the errors of `Pool.submit`.
+   * @throws the errors of `Pool.submit`; TypeError if `@OnJobEnded()` has this method as its `name`, but the job gets another name.
    */
   submit<Method extends JobMethod<T>>(
     method: Method,
@@ -46,9 +47,11 @@ export class Jobs<T> {
     items: BatchItemsOf<T[Method]>,
     options: PoolSubmitOptions & BatchOption,
   ): Promise<BatchJobOf<T[Method]>>;
-  submit(method: string, items: Items<unknown>, options: PoolSubmitOptions = {}): Promise<Job> {
+  async submit(method: string, items: Items<unknown>, options: PoolSubmitOptions = {}): Promise<Job> {
     const call = joinCallName(this.#provider, method);
-    return this.#submitter.submit(call, items, { ...options, name: options.name ?? this.#name ?? call });
+    const name = options.name ?? this.#name ?? call;
+    checkJobName(this.#das, { call, name, hasPoolName: options.name === undefined });
+    return this.#submitter.submit(call, items, { ...options, name });
   }
 
   /**

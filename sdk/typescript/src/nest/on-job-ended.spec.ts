@@ -250,6 +250,9 @@ describe('@OnJobEnded', () => {
     [{ groups: 'mail' }, 'the unknown option groups'],
     [{ group: undefined }, 'an invalid group'],
     [{ name: '' }, 'an invalid name'],
+    [{ group: 'mail', method: 'save' }, 'both provider and method'],
+    [{ group: 'mail', provider: Date, method: 'getTime', name: 'x' }, 'both provider and method'],
+    [{ group: 'mail', provider: 'Rows', method: 'save' }, 'an invalid provider'],
     ['mail', 'needs an object'],
   ])('does not start with the options %j', async (options, message) => {
     await expect(start({ providers: [defineMailer(options as OnJobEndedOptions)] })).rejects.toThrow(message);
@@ -282,10 +285,10 @@ describe('@OnJobEnded', () => {
     await passPauses(() => cluster.group?.no === 2 || handled.length > 6);
     expect(handled.splice(0)).toEqual([...Array<string>(5).fill('j-1'), 'j-2']);
     expect([...cluster.setAside]).toEqual([['j-1', 'x'.repeat(1_000)]]);
-    expect(logged.at(-1)).toContain('run das job set-aside redeliver mail j-1');
+    expect(logged.at(-1)).toContain('das job set-aside redeliver mail j-1');
     cluster.due.add('j-1');
     await passPauses(() => cluster.due.size === 0);
-    expect({ tries: handled.splice(0).length, left: cluster.setAside.size }).toEqual({ tries: 5, left: 1 });
+    expect({ tries: handled.splice(0).length, left: cluster.setAside.size }).toEqual({ tries: 1, left: 1 });
     onJob = () => undefined;
     cluster.due.add('j-1');
     await until(() => cluster.setAside.size === 0);
@@ -303,18 +306,12 @@ describe('@OnJobEnded', () => {
     expect(handled).toEqual([...Array<string>(5).fill('j-1'), 'j-2']);
   });
 
-  it('keeps a due job for the next holder if it loses the lease between two tries', async () => {
-    useFakeTimers();
+  it('keeps a due job for the next holder if it loses the lease during its try', async () => {
     cluster.setAside.set('j-9', 'broken');
     cluster.due.add('j-9');
-    onJob = () => Promise.reject(new Error('broken'));
+    onJob = () => ((cluster.group!.holder = 'another'), Promise.reject(new Error('broken')));
     const app = await start();
-    await until(() => logged.length === 1);
-    cluster.group!.holder = 'another';
-    cluster.clock.advance(5_000);
     await until(() => logged.length === 2);
-    let rounds = 0;
-    await passPauses(() => ++rounds > 100);
     await app.close();
     expect({ handled, due: [...cluster.due] }).toEqual({ handled: ['j-9'], due: ['j-9'] });
   });
@@ -355,7 +352,7 @@ describe('@OnJobEnded', () => {
       const claim = { confirm: async () => true, save: () => failOnce('save'), skip: jest.fn(), setAside: jest.fn() };
       yield { id: 'j-1', view: { id: 'j-1' } as EndedJobView, claim };
     }
-    const handler = { label: 'Mails.send', group: 'mail', handle: () => failOnce('handle') };
+    const handler = { label: 'Mails.send', group: 'mail', filter: null, handle: () => failOnce('handle') };
     const source = { open: async () => undefined, read };
     const running = new JobEndedListener(handler, source, new AbortController().signal, cluster.clock, log).run();
     for (const count of [1, 2, 3]) {

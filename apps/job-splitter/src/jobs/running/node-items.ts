@@ -1,7 +1,13 @@
-import type { ReplyOf, RequestOf, RunningDetail, RunningList, listNodeItems } from '@das/contracts';
+import {
+  type ReplyOf,
+  type RequestOf,
+  type RunningDetail,
+  type RunningList,
+  type listNodeItems,
+  listReportedItems,
+} from '@das/contracts';
 import type { JobId, NodeId } from '@das/kernel';
 import type { KnownHeartbeat } from '../../shared/heartbeats.service.js';
-import { listReportedItems } from '../running-items.js';
 
 /** Selects running items. An omitted field matches all. */
 export interface RunningFilter {

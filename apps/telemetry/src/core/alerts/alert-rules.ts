@@ -35,8 +35,10 @@ export const alertRules: Readonly<Record<AlertCode, AlertRule>> = {
   HEARTBEATS_LATE: { beginAfterMs: 0, endAfterMs: minute },
   ATTEMPTS_FAIL: { beginAfterMs: 0, endAfterMs: 5 * minute },
   JOBS_FAIL: { beginAfterMs: 0, endAfterMs: 5 * minute },
-  // A waiting job counts as a problem only after the time of the policy `alert-wait`, so the alert begins at once.
+  // These three count as problems only after the time of the policy `alert-wait`, so their alerts begin at once.
   JOB_WAITS: { beginAfterMs: 0, endAfterMs: minute },
+  ITEMS_BLOCK: { beginAfterMs: 0, endAfterMs: minute },
+  HANDLER_HANGS: { beginAfterMs: 0, endAfterMs: 15 * second },
   // The check runs every 10 s. The handler has already failed several times, so the alert begins at once.
   JOB_SET_ASIDE: { beginAfterMs: 0, endAfterMs: 15 * second },
   // These checks run every 10 minutes, and each run begins and ends their alerts.

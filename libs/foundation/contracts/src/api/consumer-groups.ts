@@ -66,7 +66,7 @@ const owner = text
 export const setJobAside = defineRoute({
   summary:
     'Set a job aside, because the handler of a consumer group keeps failing for it. This raises the alert ' +
-    '`JOB_SET_ASIDE`. With the `cursor` of the job, the same transaction commits that cursor. Only the holder of the ' +
+    '`JOB_SET_ASIDE`, and the job becomes due after a pause. With the `cursor` of the job, the same transaction commits that cursor. Only the holder of the ' +
     'lease may do this.',
   http: 'PUT /v1/consumer-groups/{group}/set-aside/{id}',
   scope: 'submit',
@@ -82,7 +82,7 @@ export const listSetAsideJobs = defineRoute({
   request: z.strictObject({
     group: group.optional(),
     owner,
-    due: flag('only the jobs that a user has asked to deliver again'),
+    due: flag('only the jobs whose pause has passed, or that a user has asked to deliver again'),
     limit: limit(setAsideLimits.listedJobsMax, setAsideLimits.listedJobsMax),
   }),
   reply: setAsideListSchema,

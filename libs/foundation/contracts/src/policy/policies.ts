@@ -46,7 +46,7 @@ export const policies = {
   'alert-wait': {
     type: defineAmount('duration', '5s', '7d'),
     defaultText: '5m',
-    help: 'time for which a job may wait while slots are free, before an alert begins',
+    help: 'time for which a job may wait for no good reason, or a handler of ended jobs may run, before an alert begins',
   },
   election: {
     type: defineChoice('bully', 'raft', 'lease'),

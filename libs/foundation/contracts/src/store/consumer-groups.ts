@@ -18,11 +18,21 @@ export const consumerGroupNameSchema = lockNameSchema.describe(
 /** Returns the name under which `lockReleased` announces a free lease. It has a slash, so no lock has this name. */
 export const getLeaseName = (owner: string, group: string): string => `${owner}/${group}`;
 
-/** Describes the jobs that pass the filter of a group. */
-export const describeGroupFilter = (filter: string | null): string =>
-  filter === null ? 'all jobs' : `the jobs with the name ${JSON.stringify(filter)}`;
+export const filteredNameSchema = z.string().min(1).max(200);
+const filterSchema = z.union([filteredNameSchema, z.strictObject({ method: filteredNameSchema })]).nullable();
+/** The name of the jobs of a group, or the method that they call, such as `Payments.charge`. Null stands for all jobs. */
+export type GroupFilter = z.infer<typeof filterSchema>;
 
-const filterSchema = z.string().min(1).max(200).nullable();
+export const isSameFilter = (one: GroupFilter, other: GroupFilter): boolean =>
+  JSON.stringify(one) === JSON.stringify(other);
+
+/** Describes the jobs that pass the filter of a group. */
+export function describeGroupFilter(filter: GroupFilter): string {
+  if (filter === null) return 'all jobs';
+  return typeof filter === 'string'
+    ? `the jobs with the name ${JSON.stringify(filter)}`
+    : `the jobs of ${filter.method}`;
+}
 
 /** The fields that the public API and the store have in common. */
 export const consumerGroupFields = {
@@ -31,7 +41,7 @@ export const consumerGroupFields = {
   filter: filterSchema
     .default(null)
     .describe(
-      'the name of the jobs that the group handles, or null for all; the caller applies it, and a group cannot change it',
+      'the name or the method of the jobs that the group handles, or null for all; the caller applies it, and a group cannot change it',
     ),
   begin: z.enum(['now', 'oldest']).default('now').describe('the position of the group if it is new'),
   cursor: endedJobsCursorSchema

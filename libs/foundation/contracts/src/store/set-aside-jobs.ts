@@ -12,6 +12,12 @@ export const setAsideLimits = {
   listedJobsMax: 100,
   /** Maximum number of groups with an alert, so that they cannot displace the other alerts. */
   alertedGroupsMax: 20,
+  /** Maximum number of busy groups that are watched for a hung handler. Their list fits into one message. */
+  watchedGroupsMax: 1_000,
+  /** The pause before the next delivery is as long as the job has been set aside, so it doubles. These are its bounds (ms). */
+  pauseMs: { first: 60_000, max: 6 * 3_600_000 },
+  /** A set-aside job stays at least this long after its end (ms), so that a holiday of its operator loses nothing. */
+  keptMs: 30 * 86_400_000,
 } as const;
 
 export const setAsideErrorSchema = z.string().max(setAsideLimits.errorLengthMax).describe('why the handler has failed');
@@ -27,7 +33,7 @@ export const setAsideListSchema = z.object({
         job: jobIdSchema,
         error: setAsideErrorSchema,
         setAsideAt: z.number().describe('ms since 1970'),
-        isDue: z.boolean().describe('true if a user has asked to deliver the job again'),
+        isDue: z.boolean().describe('true if its pause has passed, or a user has asked to deliver the job again'),
       }),
     )
     .describe('the earliest first'),
@@ -44,7 +50,7 @@ export const setJobAside = defineOperation(
   z.object({}),
 );
 
-/** Lists the set-aside jobs of a user. With `due`, only those that a user has asked to deliver again. */
+/** Lists the set-aside jobs of a user. With `due`, only those that the group must deliver again now. */
 export const listSetAsideJobs = defineOperation(
   'store.list-set-aside-jobs',
   z.object({
@@ -78,9 +84,22 @@ const setAsideCountSchema = z.object({
 });
 export type SetAsideCount = z.infer<typeof setAsideCountSchema>;
 
-/** Returns the groups of all users that have set jobs aside. If there are too many, each user gets the same share. */
+const busyGroupSchema = z.object({
+  owner,
+  group,
+  job: jobIdSchema.describe('the next job that the group must handle'),
+});
+export type BusyGroup = z.infer<typeof busyGroupSchema>;
+
+/**
+ * Returns the groups of all users that have set jobs aside, and those whose lease has a holder that has a job to handle. If there are too
+ * many, each user gets the same share.
+ */
 export const countSetAsideJobs = defineOperation(
   'store.count-set-aside-jobs',
   z.object({}),
-  z.object({ groups: z.array(setAsideCountSchema).max(setAsideLimits.alertedGroupsMax) }),
+  z.object({
+    groups: z.array(setAsideCountSchema).max(setAsideLimits.alertedGroupsMax),
+    busy: z.array(busyGroupSchema).max(setAsideLimits.watchedGroupsMax).optional(),
+  }),
 );

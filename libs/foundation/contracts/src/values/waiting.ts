@@ -32,6 +32,7 @@ export const waitingSchema = z
       .int()
       .optional()
       .describe('for `slots`, `fetch`, `concurrency` and `rate`: number of slots in which the job runs'),
+    isFull: z.boolean().optional().describe('for `quota`: its running items are the reason, not its rate or a pause'),
     until: z.number().optional().describe('time at which the reason ends, if it is known (ms since 1970)'),
   })
   .describe('why the job does not use more slots');

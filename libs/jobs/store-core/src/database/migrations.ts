@@ -9,6 +9,7 @@ import { logOnlyJobs } from './migrations/log-only-jobs.js';
 import { manyJobs } from './migrations/many-jobs.js';
 import { places } from './migrations/places.js';
 import { readableSchema } from './migrations/readable-schema.js';
+import { redeliveries } from './migrations/redeliveries.js';
 import { repeats } from './migrations/repeats.js';
 import { setAsideJobs } from './migrations/set-aside-jobs.js';
 import { tenants } from './migrations/tenants.js';
@@ -30,6 +31,7 @@ export const migrations: readonly Migration[] = [
   places,
   tenants,
   deletedRetries,
+  redeliveries,
 ];
 
 /** Returns whether the migrations that have run on a database stop before the last one of 0.3.0. A new database has run none. */

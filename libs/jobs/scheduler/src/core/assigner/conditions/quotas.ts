@@ -126,5 +126,6 @@ export function explainQuota(state: AssignerState, job: TrackedJob, now: number,
     return { code: 'quota', text, until: epochMs + pausedUntil - now };
   }
   const items = `${concurrency} running item${concurrency === 1 ? '' : 's'}`;
-  return { code: 'quota', text: `${begin} permits ${rate === undefined || running >= concurrency ? items : rate}.` };
+  const isFull = rate === undefined || running >= concurrency;
+  return { code: 'quota', text: `${begin} permits ${isFull ? items : rate}.`, ...(isFull && { isFull }) };
 }
