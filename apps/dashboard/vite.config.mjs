@@ -7,7 +7,6 @@ export default defineConfig({
   // The API replaces this text with a new nonce in each response.
   html: { cspNonce: '{nonce}' },
   build: {
-    target: 'es2022',
     // Small files are not embedded as `data:` addresses, because the security policy of the page allows such addresses only for images.
     assetsInlineLimit: 0,
     modulePreload: { polyfill: false },

@@ -49,7 +49,7 @@ const coreValues =
 
 /** Matches the values that the web page may import from `contracts` and `client`. Their files must not create schemas. */
 const pageValues =
-  '^(formatBytes|formatCount|formatNumber|removeDuplicates|succeeds|formatInstances|dropMissingInstances|describeMissingService|describeRepeated|summarizeServices|formatDuration|formatShellWords|getErrorMessage|tryOr|updateDowntimePeriods|optionGroups|buildOptions|formatOptions|parseOption|describeOptionText|toOptionArguments|toHttpRequest|toCommandOutcome|describeSurroundings|getMode|isSandboxed|matchesPart|hasTrait|(?:find|default)Language|hasNodeStatistics|describeInterrupted|describeUncertain|NodeClient|ProblemError)$';
+  '^(formatBytes|formatCount|formatNumber|removeDuplicates|succeeds|formatInstances|dropMissingInstances|describeMissingService|describeRepeated|describeWaiting|summarizeServices|formatDuration|formatShellWords|getErrorMessage|tryOr|updateDowntimePeriods|optionGroups|buildOptions|formatOptions|parseOption|describeOptionText|toOptionArguments|toHttpRequest|toCommandOutcome|describeSurroundings|getMode|isSandboxed|matchesPart|hasTrait|(?:find|default)Language|hasNodeStatistics|describeInterrupted|describeUncertain|NodeClient|ProblemError)$';
 
 /** Returns the rule that permits only types and the values `names` from the packages that match `regex`. */
 const limitValues = (regex, names, message) => [

@@ -41,14 +41,14 @@ class PageClient extends NodeClient {
       return await super.send(target, { ...init, headers: { ...init.headers, [secretName]: readSecret() } });
     } catch (thrown) {
       if (!(thrown instanceof ProblemError)) throw new RequestError(0, 'The node does not respond.');
-      const { type, status, detail, code, hint, annotations } = thrown.problem;
+      const { type, status, detail, code, expected, hint, annotations } = thrown.problem;
       if (status === 401 && !target.endsWith('/v1/session')) void queries.invalidateQueries({ queryKey: ['session'] });
       // The browser deletes the cookie of an expired session. The node then cannot know that there was a session.
       if (status === 401 && init.method !== 'POST' && !annotations?.some((one) => one.code === 'tokenEnded'))
         throw new RequestError(status, 'The session has expired.', code);
       // The error page of a proxy is HTML, which would not help the user.
       if (type === 'about:blank') throw new RequestError(status, `The node replied with status ${status}.`);
-      throw new RequestError(status, capitalize(detail), code, hint);
+      throw new RequestError(status, capitalize(detail), code, hint ?? (expected && `expected ${expected}`));
     }
   }
 }

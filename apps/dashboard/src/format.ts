@@ -1,6 +1,14 @@
+import { type JobRow, describeWaiting } from '@das/contracts';
 import { formatDuration } from '@das/kernel';
 
 export { formatCount, formatNumber } from '@das/kernel';
+
+/** Returns the most important fact about a job. The node does not know the time zone of the browser. */
+export const formatSummary = ({ waiting, summary }: JobRow): string =>
+  waiting?.code === 'delay' ? describeWaiting(waiting) : summary;
+
+/** Returns the noun for a number of things. */
+export const pluralize = (count: number, noun: string): string => (count === 1 ? noun : `${noun}s`);
 
 /** Formats a measured time of a part. Times of less than a second are in milliseconds. */
 export const formatShortTime = (ms: number): string => (ms < 1_000 ? `${Math.round(ms)} ms` : formatDuration(ms));

@@ -4,8 +4,8 @@
  */
 import { tryOr } from '@das/kernel';
 
-/** The user, the time of the change (ms since 1970), and a random number for the page. So the last key of a user is the newest. */
-type Key = [user: string, at: number, page: number];
+/** The user, the time of the change (ms since 1970), a random number for the page, and the time of the draft that the page has loaded. So the last key of a user is the newest. */
+type Key = [user: string, at: number, page: number, baseAt: number];
 
 const storeName = 'drafts';
 /** Number of drafts that the browser keeps. */
@@ -52,6 +52,8 @@ export async function deleteDrafts(keptUser?: string): Promise<void> {
   }
 }
 
+let baseAt = 0;
+
 /** Returns the draft that this tab had before a reload, or else the newest draft of the user. Rejects if the browser has no storage. */
 export async function readDraft(user: string): Promise<string | undefined> {
   const store = await openStore();
@@ -60,7 +62,16 @@ export async function readDraft(user: string): Promise<string | undefined> {
   const key = keys.find((one) => String(one[2]) === before) ?? keys.at(-1);
   if (key === undefined) return undefined;
   window.sessionStorage.setItem(getName(), String(key[2]));
+  baseAt = key[1];
   return toPromise(store.get(key) as IDBRequest<string>);
+}
+
+/** Returns the drafts of all tabs, without those that a page has loaded and continued. Rejects if the browser has no storage. */
+export async function listDrafts(): Promise<string[]> {
+  const store = await openStore();
+  const keys = (await toPromise(store.getAllKeys())) as Key[];
+  const last = keys.filter(([, at, owner]) => owner === page || !keys.some((other) => other[3] === at));
+  return Promise.all(last.map((key) => toPromise(store.get(key) as IDBRequest<string>)));
 }
 
 let written: Key | undefined;
@@ -68,7 +79,7 @@ let written: Key | undefined;
 /** Replaces the draft of this page. Calls must not overlap. Rejects if the browser does not store it. */
 export async function writeDraft(user: string, text: string): Promise<void> {
   const store = await openStore();
-  const key: Key = [user, Date.now(), page];
+  const key: Key = [user, Date.now(), page, baseAt];
   if (written !== undefined) store.delete(written);
   store.put(text, key);
   await commit(store);

@@ -23,6 +23,11 @@ describe('submitOnce', () => {
     expect(await submit()).not.toBe(first);
   });
 
+  it('keeps no key if the first try is refused', async () => {
+    await submit(new RequestError(400, 'The script has a syntax error.'));
+    expect(key).toBeUndefined();
+  });
+
   it('uses a new key after the node has said that the key belongs to a job with other content', async () => {
     const first = await submit(lost);
     await submit(new RequestError(422, 'The key is used.', 'IDEMPOTENCY_KEY_REUSED'));

@@ -21,15 +21,20 @@ export const keepInTab = (name: string): KeyPlace => ({
 /**
  * Sends a submission in such a way that a repetition creates no second job. If the response is lost, the cluster may have created the job.
  * The next submission then has the same key, and returns that job. The key also stays after a refusal, which says nothing about earlier tries.
+ * If there were none, the key is dropped, because other tabs get it with the draft.
  * @throws the errors of `submit`; RequestError if an earlier try with other content has created a job.
  */
 export async function submitOnce<T>(
-  { key = createKey(), keep }: KeyPlace,
+  { key: earlier, keep }: KeyPlace,
   submit: (header: KeyHeader) => Promise<T>,
 ): Promise<T> {
+  const key = earlier ?? createKey();
   await keep(key);
   try {
-    const response = await submit({ 'idempotency-key': key });
+    const response = await submit({ 'idempotency-key': key }).catch(async (error: unknown) => {
+      if (earlier === undefined && isRefusal(error)) await keep(undefined);
+      throw error;
+    });
     await keep(undefined);
     return response;
   } catch (error) {
@@ -44,6 +49,10 @@ export async function submitOnce<T>(
     );
   }
 }
+
+/** With the status 409, the browser has repeated the request by itself. */
+const isRefusal = (error: unknown): boolean =>
+  error instanceof RequestError && error.status >= 400 && error.status < 500 && error.status !== 409;
 
 /** Returns a random key. `crypto.randomUUID` is not available over plain HTTP. */
 const createKey = (): string =>

@@ -111,7 +111,7 @@ it('shows each small job in its own row, with its tenant and its start, and filt
   for (const { id } of mails) await running.waitForEnd(id);
   await open(`/jobs/${later.id}`, page);
   await findLink(page, tenant).click();
-  await page.getByText(`It starts at ${later.startAt}.`).waitFor();
+  await page.getByText(/^It starts on /).waitFor();
   await until(
     'only the jobs of the tenant are listed',
     async () => (await page.locator('[role=row][data-state]').count()) === 3,

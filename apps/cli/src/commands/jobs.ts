@@ -1,5 +1,5 @@
 import { type ClusterClient, followJob, readPastEvents, splitLines } from '@das/api-client';
-import { type JobChanges, type JobEvent, type JobView, api, isJobEnded } from '@das/contracts';
+import { type JobChanges, type JobEvent, type JobView, api, describeWaiting, isJobEnded } from '@das/contracts';
 import { formatDuration, formatCount, formatNumber, parseInteger } from '@das/kernel';
 import { ManifestFolder } from '@das/local-workspaces';
 import { listInterrupted } from '@das/workspace-client';
@@ -58,7 +58,7 @@ export async function printJobs(context: Context<JobsOptions>): Promise<void> {
     job.wallMs === undefined ? '' : formatDuration(job.wallMs),
     ...(owner === undefined ? [] : [job.owner ?? '']),
     ...(hasTenants ? [job.tenant ?? ''] : []),
-    ...(isAnyWaiting ? [job.waiting?.text ?? ''] : []),
+    ...(isAnyWaiting ? [job.waiting ? describeWaiting(job.waiting) : ''] : []),
   ]);
   const added = [
     ...(owner === undefined ? [] : ['OWNER']),

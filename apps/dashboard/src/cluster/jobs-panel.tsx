@@ -1,6 +1,6 @@
 import type { JobRow } from '@das/contracts';
 import { useSupport } from '../api.js';
-import { formatCount, formatEstimate, formatPercent } from '../format.js';
+import { formatCount, formatEstimate, formatPercent, formatSummary } from '../format.js';
 import { useLive } from '../live/connection.js';
 import { CommandLine, Loading, Panel } from '../ui/panel.js';
 import { JobStateMark } from '../ui/state.js';
@@ -46,7 +46,7 @@ export function JobsPanel() {
 
 function Job({ job }: { readonly job: JobRow }) {
   const colour = useJobColour();
-  const { id, name, state, done, items, slots, leftMs, summary } = job;
+  const { id, name, state, done, items, slots, leftMs } = job;
   const share = items === undefined || items === 0 ? undefined : done / items;
   const link = <a href={`#/jobs/${id}`}>{name}</a>;
   if (state === 'waiting')
@@ -54,7 +54,7 @@ function Job({ job }: { readonly job: JobRow }) {
       <li>
         {link}
         <span className={styles.reason}>
-          <JobStateMark state="waiting" isShort /> {summary}
+          <JobStateMark state="waiting" isShort /> {formatSummary(job)}
         </span>
       </li>
     );

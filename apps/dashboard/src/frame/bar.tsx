@@ -2,8 +2,10 @@ import { useMutation } from '@tanstack/react-query';
 import { useEffect, useState } from 'react';
 import { describeError, signOut, useSession, useSupport } from '../api.js';
 import { useLive } from '../live/connection.js';
+import { hasUnsentDraft } from '../submit/use-draft.js';
 import { Dialog } from '../ui/dialog.js';
 import { Button } from '../ui/panel.js';
+import { Question } from '../ui/question.js';
 import { switchTheme, useTheme } from '../ui/theme.js';
 import ui from '../ui/ui.module.css';
 import styles from './frame.module.css';
@@ -106,6 +108,8 @@ function ThemeButton() {
 function SignOutButton() {
   const { mutate, reset, isPending, error } = useMutation({ mutationFn: signOut });
   const user = useSession().data?.user ?? '';
+  const [isAsking, setAsking] = useState(false);
+  const ask = async (): Promise<void> => ((await hasUnsentDraft()) ? setAsking(true) : mutate());
   return (
     <>
       <Button
@@ -114,12 +118,23 @@ function SignOutButton() {
         aria-label="Sign out"
         title={`Sign out ${user}`}
         disabled={isPending}
-        onClick={() => mutate()}
+        onClick={() => void ask()}
       >
         <svg width="16" height="16" viewBox="0 0 16 16" aria-hidden="true" fill="none" stroke="currentColor">
           <path d="M6 2.5h-3v11h3M7 8h7m-3-3 3 3-3 3" strokeWidth="1.5" strokeLinecap="round" strokeLinejoin="round" />
         </svg>
       </Button>
+      {isAsking && (
+        <Question
+          title="Sign out"
+          no="Stay signed in"
+          yes="Delete and sign out"
+          onNo={() => setAsking(false)}
+          onYes={() => (setAsking(false), mutate())}
+        >
+          <p>This deletes changes in the form that you have not submitted, in all tabs.</p>
+        </Question>
+      )}
       {error !== null && (
         <Dialog label="The sign-out failed" onClose={reset}>
           <p role="alert" className={styles.signOutError}>

@@ -5,6 +5,10 @@ import ui from '../ui/ui.module.css';
 import styles from './frame.module.css';
 import { Logo } from './logo.js';
 
+/** Returns the token in a text, which can be the whole line that `das token create` or `das env` prints. */
+const findToken = (text: string): string =>
+  /(?:echo |DAS_TOKEN=|Bearer )['"]?([^\s'";]+)/.exec(text)?.[1] ?? text.trim();
+
 /** Asks for a token. `problem` is the reason why the ticket in a link was rejected, or why the session has ended. */
 export function SignIn({ problem }: { readonly problem: string | undefined }) {
   const [failure, setError] = useState<string>();
@@ -12,7 +16,8 @@ export function SignIn({ problem }: { readonly problem: string | undefined }) {
   const submit = async (event: SyntheticEvent<HTMLFormElement>): Promise<void> => {
     event.preventDefault();
     const given = new FormData(event.currentTarget).get('token');
-    const token = typeof given === 'string' ? given.trim() : '';
+    const token = findToken(typeof given === 'string' ? given : '');
+    if (token === '') return setError('The field has no token.');
     try {
       await signIn({ token });
     } catch (thrown) {

@@ -1,4 +1,5 @@
 import type { ReactNode } from 'react';
+import ui from '../ui/ui.module.css';
 import styles from './job.module.css';
 
 interface Props {
@@ -28,3 +29,10 @@ export function DataTable({ label, columns, children }: Props) {
     </div>
   );
 }
+
+/** Names the difference between the numbers for people and those for programs. */
+export const NumberingNote = ({ className = ui.quiet }: { readonly className?: string | undefined }) => (
+  <p className={className}>
+    This page counts items from 1. In JSON, <code>item</code> counts from 0, like an index.
+  </p>
+);

@@ -1,4 +1,12 @@
-import { type JobRow, type JobView, type Report, type Submission, describeRepeated, hasTrait } from '@das/contracts';
+import {
+  type JobRow,
+  type JobView,
+  type Report,
+  type Submission,
+  describeRepeated,
+  describeWaiting,
+  hasTrait,
+} from '@das/contracts';
 import { formatDuration, formatShellWords } from '@das/kernel';
 import { endSentence, formatAge } from '../format.js';
 import { describeCause } from './describe-node-statistics.js';
@@ -48,7 +56,7 @@ function describeState(
   // The progress shows how many slots a running job uses.
   if (waiting !== undefined && !(state === 'running' && waiting.code === 'slots')) {
     const left = waiting.until === undefined ? 0 : waiting.until - now;
-    return [`${endSentence(waiting.text)}${left > 0 ? ` The wait ends in ${formatAge(left)}.` : ''}`];
+    return [`${endSentence(describeWaiting(waiting))}${left > 0 ? ` The wait ends in ${formatAge(left)}.` : ''}`];
   }
   return state === 'waiting' ? [endSentence(summary)] : [];
 }

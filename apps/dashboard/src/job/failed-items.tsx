@@ -5,7 +5,7 @@ import { client, toSessionUrl } from '../api.js';
 import { formatNumber } from '../format.js';
 import { Button, Failed, Loading } from '../ui/panel.js';
 import ui from '../ui/ui.module.css';
-import { DataTable } from './data-table.js';
+import { DataTable, NumberingNote } from './data-table.js';
 import styles from './job.module.css';
 import { readLines } from '../live/read-lines.js';
 import { toFailureCells } from './result-table.js';
@@ -22,7 +22,8 @@ export function FailedItems({ job, group }: { readonly job: string; readonly gro
   const { data, error, refetch } = useQuery({
     // The number in the key loads the table again while it grows.
     queryKey: ['failed items', request, Math.min(group.items, shownMax + 1)],
-    queryFn: async () => readLines(await client.open(route, request), shownMax),
+    // The error follows the input, so the lines must be complete.
+    queryFn: async () => readLines(await client.open(route, request), shownMax, Infinity),
     enabled: isOpen,
     placeholderData: keepPreviousData,
   });
@@ -40,6 +41,7 @@ export function FailedItems({ job, group }: { readonly job: string; readonly gro
           Download the items
         </a>
       </div>
+      <NumberingNote />
       {isOpen &&
         data === undefined &&
         (error === null ? <Loading /> : <Failed error={error} retry={() => void refetch()} />)}

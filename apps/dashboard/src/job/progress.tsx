@@ -1,6 +1,6 @@
 import type { JobRow, JobView } from '@das/contracts';
 import { formatDuration } from '@das/kernel';
-import { formatEstimate, formatNumber } from '../format.js';
+import { formatCount, formatEstimate, formatNumber, pluralize } from '../format.js';
 import { useLive } from '../live/connection.js';
 import ui from '../ui/ui.module.css';
 import styles from './job.module.css';
@@ -28,7 +28,9 @@ export function Progress({ job, row }: { readonly job: JobView; readonly row: Jo
         )}
         <span>
           <b>{formatNumber(done)}</b>{' '}
-          {known === undefined ? 'items; more are being created' : `of ${formatNumber(known)} items`}
+          {known === undefined
+            ? `${pluralize(done, 'item')}; more are being created`
+            : `of ${formatCount(known, 'item')}`}
         </span>
         {job.keptItems !== undefined && (
           <span>
@@ -37,17 +39,17 @@ export function Progress({ job, row }: { readonly job: JobView; readonly row: Jo
         )}
         {rate !== undefined && (
           <span>
-            <b>{formatNumber(rate)}</b> items/s
+            <b>{rate.toLocaleString('en')}</b> {pluralize(rate, 'item')}/s
           </span>
         )}
-        {state === 'running' && (
+        {state === 'running' && slots > 0 && (
           <span className={styles.slots}>
-            <b>{slots}</b> {allSlots === undefined ? 'slots' : `of ${allSlots} slots`}
+            <b>{slots}</b> {allSlots === undefined ? pluralize(slots, 'slot') : `of ${formatCount(allSlots, 'slot')}`}
           </span>
         )}
         {failed > 0 && (
           <span>
-            <b>{formatNumber(failed)}</b> {failed === 1 ? 'item' : 'items'} failed
+            <b>{formatNumber(failed)}</b> {pluralize(failed, 'item')} failed
             {tolerate !== undefined && tolerate !== 0 && `, ${String(tolerate).replace(/\s*%/, ' %')} may fail`}
           </span>
         )}

@@ -64,7 +64,7 @@ const inputCharactersMax = 200;
 
 /**
  * Returns the number, the input and the error message in a line of `/failures?items`. The input is taken as text, so that its numbers keep
- * all digits. If the line is cut because its input is long, the message is empty.
+ * all digits.
  */
 export function toFailureCells(line: string): [item: string, input: string, message: string] {
   const [head = '', item = ''] = /^\{"(?:item|part)":"?([^,"]+)"?(?:,"input":)?/.exec(line) ?? [];

@@ -6,7 +6,7 @@ import { client, toSessionUrl } from '../api.js';
 import { formatCount } from '../format.js';
 import { Button, Failed, Loading, Panel } from '../ui/panel.js';
 import ui from '../ui/ui.module.css';
-import { DataTable } from './data-table.js';
+import { DataTable, NumberingNote } from './data-table.js';
 import styles from './job.module.css';
 import { type Lines, readLines } from '../live/read-lines.js';
 import { type ResultTable, toItemTable, toTable } from './result-table.js';
@@ -74,6 +74,7 @@ export function ResultsPanel({ job, isShort = false }: { readonly job: JobView; 
         <p className={ui.message}>{hasSucceeded ? 'The result is empty.' : 'No item is done yet.'}</p>
       )}
       {table !== undefined && <Table {...table} />}
+      {!hasSucceeded && data !== undefined && data.lines.length > 0 && <NumberingNote className={ui.message} />}
       {data !== undefined && data.lines.length > 0 && table === undefined && (
         <pre className={styles.text} tabIndex={0}>
           {data.lines.join('\n')}
@@ -102,7 +103,7 @@ export function RowLinks({ job }: { readonly job: JobView }) {
       <a
         key={format}
         className={`${ui.button} ${ui.small}`}
-        href={toSessionUrl('GET /v1/jobs/{id}/rows', { job: job.id, format, partial })}
+        href={toSessionUrl('GET /v1/jobs/{id}/rows', { job: job.id, format, partial, byteOrderMark: true })}
         download={`${job.name}.${format}`}
       >
         {name}

@@ -1,6 +1,6 @@
 import type { JobGroup, JobRow } from '@das/contracts';
 import { formatDuration } from '@das/kernel';
-import { formatAge, formatNumber } from '../format.js';
+import { formatAge, formatNumber, formatSummary } from '../format.js';
 import { JobStateMark } from '../ui/state.js';
 import ui from '../ui/ui.module.css';
 import styles from './jobs.module.css';
@@ -26,7 +26,8 @@ interface RowProps {
 
 /** One job of the list. A click anywhere in the row opens the job. */
 export function JobListRow({ row, index, top, now, isPhone }: RowProps) {
-  const { id, name, tenant, state, items, summary, wallMs, createdAt } = row;
+  const { id, name, tenant, state, items, wallMs, createdAt } = row;
+  const summary = formatSummary(row);
   return (
     <div
       role="row"

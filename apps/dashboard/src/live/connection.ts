@@ -65,11 +65,15 @@ let connection: LiveConnection | undefined;
  */
 export function watch(subject: string): () => void {
   watched = subject;
+  // What the stream no longer updates must not be shown later.
+  void queries.resetQueries({ queryKey: ['live', 'jobs'] });
   connection?.update();
   return () => {
     // The stream continues until the next check, which opens it again without this job. If the page has already subscribed to another job,
     // that subscription stays.
-    if (watched === subject) watched = undefined;
+    if (watched !== subject) return;
+    watched = undefined;
+    void queries.resetQueries({ queryKey: ['live', 'job'] });
   };
 }
 
@@ -159,7 +163,9 @@ class LiveConnection {
       put('clock', () => event.now - Date.now());
       put('cluster', (before) => mergeCluster(isComplete ? undefined : before, event));
     });
-    on<LiveJob>('job', (row) => void queries.setQueryData(['live', 'job', row.id], row));
+    on<LiveJob>('job', (row) => {
+      if (watched === `job:${row.id}`) queries.setQueryData(['live', 'job', row.id], row);
+    });
     on<SpansEvent>('spans', (event) => spansListeners.forEach((listen) => listen(event)));
     on<JobsEvent>('jobs', (event) => {
       put('jobs', () => event);

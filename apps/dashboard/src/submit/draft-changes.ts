@@ -11,21 +11,22 @@ const listVariables = (draft: Draft): string[] =>
 const listFileNames = ({ files, missing }: Draft): readonly string[] =>
   files.length > 0 ? files.map(({ name }) => name) : missing.files;
 
-/** Returns whether the user has replaced the input by another one. The first input, and a new version of a file, are no other input. */
-function hasOtherInput(before: Draft, after: Draft): boolean {
-  const names = listFileNames(before).join('/');
-  return (
-    before.input !== after.input ||
-    (before.lines !== '' && after.lines === '') ||
-    (names !== '' && names !== listFileNames(after).join('/'))
-  );
-}
+/** Returns a text that changes with the content of files. Each export of a program can have the same name. */
+export const identifyFiles = (files: readonly File[]): string =>
+  files.map(({ name, size, lastModified }) => `${name}/${size}/${lastModified}`).join('/');
+
+/** Returns whether the user has replaced the input by another one. The first input is no other input. */
+const hasOtherInput = (before: Draft, after: Draft): boolean =>
+  before.input !== after.input ||
+  (before.lines !== '' && after.lines === '') ||
+  (listFileNames(before).length > 0 && before.filesId !== after.filesId);
 
 /** Applies what the user has entered. A format describes one input, so it does not carry over to the next one. */
 export function applyChanges(before: Draft, changes: Partial<Draft>): Draft {
   const fields = (Object.keys(changes) as (keyof Draft)[]).filter((field) => changes[field] !== before[field]);
   if (fields.length === 0) return before;
-  const after = { ...before, edited: [...new Set([...before.edited, ...fields])], ...changes };
+  const filesId = changes.files === undefined ? before.filesId : identifyFiles(changes.files);
+  const after = { ...before, edited: [...new Set([...before.edited, ...fields])], filesId, ...changes };
   const variables = listVariables(after);
   const included = listRoots(after.included);
   return {

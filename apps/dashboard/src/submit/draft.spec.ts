@@ -51,11 +51,13 @@ describe('the draft of a job', () => {
 
   it('keeps a format only for the input for which it was chosen', () => {
     const format = { ...detectedFormat, format: 'csv', delimiter: ';' } as const;
-    const choose = (name: string) => ({ files: [new File([], name)] });
+    const choose = (name: string, lastModified = 1) => ({ files: [new File([], name, { lastModified })] });
     const first = applyChanges(draft({ input: 'files', format }), choose('a.csv'));
     const keeps = (before: Draft, changes: Partial<Draft>) => applyChanges(before, changes).format === format;
     expect(keeps(first, choose('a.csv'))).toEqual(true);
     expect(keeps(toStoredDraft(first), choose('a.csv'))).toEqual(true);
+    expect(keeps(first, choose('a.csv', 2))).toEqual(false);
+    expect(keeps(toStoredDraft(first), choose('a.csv', 2))).toEqual(false);
     expect(keeps(first, choose('b.txt'))).toEqual(false);
     expect(keeps(toStoredDraft(first), choose('b.txt'))).toEqual(false);
     expect(keeps(first, { input: 'lines' })).toBe(false);

@@ -46,6 +46,8 @@ export interface Draft {
   /** Whether each file is one item. Otherwise the items are the lines or rows of the files. */
   readonly isEachFile: boolean;
   readonly format: FormatDraft;
+  /** Identifies the content of the files that were chosen last. Unlike the files, it survives a reload. */
+  readonly filesId?: string | undefined;
   /** The texts of the options by their paths in a submission. An option without a text has its default value. */
   readonly options: Readonly<Record<string, string>>;
   readonly params: Readonly<Record<string, unknown>>;
@@ -137,6 +139,7 @@ export const defaults = {
   included: [],
   isEachFile: false,
   format: detectedFormat,
+  filesId: undefined,
   isOnlyFailed: false,
   options: {},
   params: {},
@@ -205,7 +208,7 @@ export const isScript = (filename: string): boolean => /\.(?:py|[cm]?[jt]s|sh)$/
  * of JavaScript.
  */
 export function findRaisingLine(traceback: string, filename: string): number | undefined {
-  const name = filename.replaceAll(/[.*+?^${}()|[\]\\]/g, String.raw`\$&`);
+  const name = RegExp.escape(filename);
   const [python] = [...traceback.matchAll(new RegExp(`${name}", line (\\d+)`, 'g'))].slice(-1);
   const found = python ?? new RegExp(`${name}:(\\d+)`).exec(traceback);
   return found === null ? undefined : Number(found[1]);

@@ -1,5 +1,5 @@
 import { formatBytes } from '@das/kernel';
-import { useRef } from 'react';
+import { type PropsWithChildren, useRef } from 'react';
 import { formatCount } from '../format.js';
 import { Button } from '../ui/panel.js';
 import ui from '../ui/ui.module.css';
@@ -27,7 +27,7 @@ const choices = [
 const flags: Partial<Record<InputKind, string>> = { numbers: 'range', grid: 'grid', lines: 'input', files: 'input' };
 
 /** Selects where the items come from. If the script defines `split`, no other input is possible. */
-export function InputFields(props: InputProps) {
+export function InputFields({ children, ...props }: PropsWithChildren<InputProps>) {
   const { draft, change, input } = props;
   const { source } = draft;
   const flag = flags[input];
@@ -59,6 +59,7 @@ export function InputFields(props: InputProps) {
       {(input === 'lines' || (input === 'files' && !draft.isEachFile)) && (
         <FormatFields value={draft.format} hasFiles={input === 'files'} onChange={(format) => change({ format })} />
       )}
+      {children}
     </fieldset>
   );
 }

@@ -1,5 +1,6 @@
 import { type OptionField, describeOptionText, optionGroups, parseOption } from '@das/contracts';
 import { type PropsWithChildren, useState } from 'react';
+import { TimeInput, describeTimeInput } from '../ui/time-input.js';
 import ui from '../ui/ui.module.css';
 import { type Draft, selectFields } from './draft.js';
 import styles from './submit.module.css';
@@ -67,7 +68,8 @@ interface FieldProps {
 }
 
 function Field({ field, text, onChange }: FieldProps) {
-  const { flag, unit, help, range, fallback } = field;
+  const { flag, unit, range, fallback } = field;
+  const help = unit === 'time' ? describeTimeInput() : field.help;
   const about = <small>{`${help}${range === undefined ? '' : `, ${range}`} (default: ${fallback})`}</small>;
   const isValid = text === '' || parseOption(field, text) !== undefined;
   const Input = unit === 'variables' || unit === 'quotas' ? 'textarea' : 'input';
@@ -82,6 +84,11 @@ function Field({ field, text, onChange }: FieldProps) {
           />
           {flag}
         </span>
+      ) : unit === 'time' ? (
+        <>
+          <span>{flag}</span>
+          <TimeInput value={text} onChange={onChange} />
+        </>
       ) : unit === 'toggle' ? (
         <>
           <span>{flag}</span>

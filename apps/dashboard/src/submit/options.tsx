@@ -7,6 +7,7 @@ import { IncludedField } from './included-field.js';
 import { listRoots } from './included-files.js';
 import { toCommandLine } from './command-line.js';
 import { InputFields, type InputProps } from './input-fields.js';
+import { InputPreview, hasText } from './input-preview.js';
 import { OptionFields } from './option-fields.js';
 import { ParamFields } from './param-fields.js';
 import type { ParamsSchema } from './params.js';
@@ -23,7 +24,9 @@ export function Options({ draft, change, input, fields, schema }: Props) {
   return (
     <section className={`${ui.panel} ${styles.options}`} aria-label="Input and rules">
       <ParamFields schema={schema} params={draft.params} change={change} />
-      <InputFields draft={draft} change={change} input={input} />
+      <InputFields draft={draft} change={change} input={input}>
+        {hasText(draft, input) && <InputPreview key={input} draft={draft} fields={fields} />}
+      </InputFields>
       <IncludedField draft={draft} change={change} />
       <OptionFields draft={draft} fields={fields} change={change} />
       {slots !== undefined && jobs !== undefined && (

@@ -1,10 +1,11 @@
 import type { JobView, OptionField } from '@das/contracts';
-import { client } from '../api.js';
+import { client, queries } from '../api.js';
 import { type KeyHeader, submitOnce } from '../submit-once.js';
 import { checkUnchanged, getFilePath, packIncluded } from './included-files.js';
 import { type Draft, type InputKind, listGridLines, toCode, toInputKind, toSpec } from './draft.js';
 import { listMissing } from './draft-changes.js';
 import { toInputFormat } from './input-format.js';
+import { hasText, toPreviewQuery } from './input-preview.js';
 import { inspect } from './inspection.js';
 import { selectParams } from './params.js';
 import { updateDraft } from './use-draft.js';
@@ -40,6 +41,7 @@ async function withForm(draft: Draft, fields: Fields, start: (form: Form) => Pro
   if (listMissing(draft, input).length > 0)
     throw new Error('Nothing was submitted, because files or variables are missing.');
   if (input === 'files' && draft.files.length === 0) throw new Error('Choose at least one file as the input.');
+  await checkHasItems({ draft, fields, input });
   try {
     return await start({ draft: { ...draft, params: selectParams(draft, schema) }, fields, input });
   } catch (error) {
@@ -47,6 +49,19 @@ async function withForm(draft: Draft, fields: Fields, start: (form: Form) => Pro
     await checkUnchanged([...(input === 'files' ? draft.files : []), ...draft.included]);
     throw error;
   }
+}
+
+/** A job without items would succeed, and hide the mistake. @throws Error with a message for the user. */
+async function checkHasItems({ draft, fields, input }: Form): Promise<void> {
+  if (input === 'numbers' && Number(draft.from) >= Number(draft.to))
+    throw new Error(
+      `There are no numbers from ${draft.from} to ${draft.to}. The end must be larger than the first number.`,
+    );
+  if (!hasText(draft, input)) return;
+  // The submission reports any other problem.
+  const preview = await queries.fetchQuery(toPreviewQuery(draft, fields)).catch(() => undefined);
+  if (preview?.items.length === 0)
+    throw new Error('Nothing was submitted, because the input is empty or has only the names of its columns.');
 }
 
 /**
@@ -68,7 +83,7 @@ export async function startJob(draft: Draft, fields: Fields): Promise<JobView> {
 }
 
 /**
- * Runs the first items as a sample. Resolves when the sample has ended, or after {@link sampleWaitMs} if it is still running.
+ * Runs the first items as a sample, without the delay of the job. Resolves when the sample has ended, or after {@link sampleWaitMs} if it is still running.
  * @throws the errors of {@link startJob}.
  */
 export function startSample(draft: Draft, fields: Fields): Promise<JobView> {
@@ -114,7 +129,7 @@ async function send(form: Form, { input, parts }: Items, headers: KeyHeader, isS
   const spec: object = {
     ...toSpec(draft, fields),
     ...(packed && { code: packed.code }),
-    ...(isSample && { sample: sampleItems }),
+    ...(isSample && { sample: sampleItems, delayMs: undefined, startAt: undefined }),
     input,
   };
   const body = new FormData();

@@ -6,6 +6,7 @@ import { keepInputSummary } from './input-summary.js';
 import { useLive } from '../live/connection.js';
 import { useTitle } from '../route.js';
 import { Button, Failed, Loading } from '../ui/panel.js';
+import { usePastQuestion } from '../ui/time-input.js';
 import ui from '../ui/ui.module.css';
 import { Clone } from './clone.js';
 import { listMissing } from './draft-changes.js';
@@ -70,8 +71,11 @@ function SubmitForm({ draft, fields, change }: FormProps) {
   const { reset } = started;
   // When the user opens another script, the results of the last sample are removed, because they belong to the previous script.
   useEffect(() => reset(), [draft.filename, reset]);
-  const start = ({ mutate, isPending }: typeof submission): void => {
-    if (!isPending && question === undefined && form.current?.reportValidity() === true) mutate();
+  const past = usePastQuestion(draft.options['startAt']);
+  const start = (mutation: typeof submission): void => {
+    if (mutation.isPending || question !== undefined || form.current?.reportValidity() !== true) return;
+    if (mutation === started) started.mutate();
+    else past.confirm(submission.mutate);
   };
   const submit = (event: SyntheticEvent): void => {
     event.preventDefault();
@@ -112,7 +116,7 @@ function SubmitForm({ draft, fields, change }: FormProps) {
           schema={schema}
         />
       </div>
-      {question}
+      {question ?? past.question}
     </form>
   );
 }

@@ -2,7 +2,7 @@ import { tryOr } from '@das/kernel';
 import { useEffect, useSyncExternalStore } from 'react';
 import { useSession } from '../api.js';
 import { parseExactJson } from '../exact-json.js';
-import { readDraft, writeDraft } from '../stored-drafts.js';
+import { listDrafts, readDraft, writeDraft } from '../stored-drafts.js';
 import { applyChanges, toStoredDraft } from './draft-changes.js';
 import type { Draft } from './draft.js';
 import { firstDraft } from './examples.js';
@@ -65,4 +65,10 @@ export function useDraft(): State | undefined {
   const user = useSession().data?.user;
   useEffect(() => void (user !== undefined && state === undefined && load(user)), [user]);
   return useSyncExternalStore(subscribe, () => state);
+}
+
+/** Returns whether a draft of any tab has changes that were not submitted. */
+export async function hasUnsentDraft(): Promise<boolean> {
+  const stored = (await listDrafts().catch(() => [])).map((text) => JSON.parse(text) as Partial<Draft>);
+  return [state?.draft, ...stored].some((draft) => Boolean(draft?.edited?.length));
 }

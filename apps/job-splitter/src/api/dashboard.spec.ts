@@ -86,6 +86,28 @@ describe('the requests of the web page', () => {
     await expect(api.passTimeFor(stream.text())).rejects.toThrow('terminated');
   });
 
+  it('learn that a restart has ended their session', async () => {
+    const { body } = await get('/v1/session', { ...session, cookie: session.cookie.replace(/=.{8}/, '=earlier-') });
+    expect(body).toMatchObject({
+      detail: expect.stringContaining('has restarted'),
+      hint: expect.stringContaining('same token'),
+    });
+  });
+
+  it('preview an input as rows for a script, and as lines for a command that names no column', async () => {
+    const preview = async (spec: object) => {
+      const file = Buffer.from(`a,b\n${'1,2\n'.repeat(9)}`);
+      const form = request(api.url).post('/v1/inputs/preview').set(session).field('spec', JSON.stringify(spec));
+      return (await form.attach('input', file, 'x.csv')).body;
+    };
+    const command = (word: string) => ({ command: { run: 'words', words: ['echo', word] } });
+    const rows = { items: Array(5).fill('{"a":"1","b":"2"}'), input: 'rows of x.csv (a, b)' };
+    expect(await preview({})).toEqual(rows);
+    expect(await preview(command('{b}'))).toEqual(rows);
+    expect((await preview(command('{}'))).items[0]).toBe('"a,b"');
+    expect(await preview({ input: { range: [0, 1] } })).toMatchObject({ code: 'INPUT_MISSING' });
+  });
+
   it('get responses that pages of other origins cannot include', async () => {
     for (const { headers } of [await get('/v1/jobs'), await get('/v1/jobs', {})])
       expect(headers).toMatchObject({

@@ -116,10 +116,18 @@ export class AuthGuard implements CanActivate {
     if (session === undefined) throw createUnauthorizedFault();
     const tokenId = await this.sessions.findTokenId(session, access);
     if (tokenId !== undefined) return { ...session, tokenId };
-    throw new Fault('UNAUTHORIZED', 'the session has ended, or its token was revoked', {
-      hint: 'run das open again',
-      annotations: [{ code: 'tokenEnded' }],
-    });
+    throw new Fault('UNAUTHORIZED', ...(await this.explainEnd(session)));
+  }
+
+  private async explainEnd(session: Session): Promise<[message: string, details: Fault['details']]> {
+    const { isOfOtherProcess, tokenId } = this.sessions.explainEnd(session);
+    const annotations = [{ code: 'tokenEnded' as const }];
+    const again = 'sign in with the same token, or run das open again';
+    if (isOfOtherProcess) return ['the node has restarted, which has ended the session', { hint: again, annotations }];
+    const fault = tokenId && (await this.tokens.checkId(tokenId).catch((error: unknown) => error));
+    if (fault instanceof Fault && fault.code === 'UNAUTHORIZED')
+      return [fault.message, { hint: 'ask an admin for a new token', annotations }];
+    return ['the session has ended', { hint: again, annotations }];
   }
 
   /** Closes a stream when its session or its token ends. */

@@ -68,6 +68,9 @@ describe('a session', () => {
     const session = await first.start({ tokenHash });
     expect(await first.findTokenId(session, 'write')).toBe('cluster');
     expect(await second.findTokenId(session, 'read')).toBeUndefined();
+    expect(second.explainEnd(session).isOfOtherProcess).toBe(true);
+    await first.end(session);
+    expect(first.explainEnd(session)).toEqual({ isOfOtherProcess: false, tokenId: 'cluster' });
     await expect(second.start({ ticket: await first.createTicket(tokenHash) })).rejects.toThrow('has expired');
   });
 

@@ -30,13 +30,15 @@ const createSecret = (): string => Buffer.from(createRandomKey(32)).toString('ba
 /** The sessions of browsers, and the tickets that open them (ADR 14). All methods throw the faults of the store. */
 @Injectable()
 export class SessionsService {
-  /** The latest state of each session, by its hash. `until` is on the monotonic clock. */
-  readonly #known = new Map<string, { readonly tokenId: string; readonly until: number } | 'ended'>();
+  /** The latest state of each session, by its hash. `until` is on the monotonic clock, and `-Infinity` after the end. */
+  readonly #known = new Map<string, { readonly tokenId: string; readonly until: number }>();
   /**
    * Without TLS, any user of the machine can open the port of a stopped node, and an open tab then sends its session there. So the hashes
    * of a loopback cluster include a value that ends with this process.
    */
   readonly #salt: string;
+  /** The beginning of each cookie. It shows whether a session has ended with another process. */
+  readonly #mark: string;
 
   constructor(
     @Inject(CLOCK) private readonly clock: Clock,
@@ -45,6 +47,7 @@ export class SessionsService {
     common: CommonSettings,
   ) {
     this.#salt = credential.current === undefined || common.DAS_LOOPBACK === 'true' ? createSecret() : '';
+    this.#mark = this.#salt && hashToken(this.#salt).slice(0, 8);
   }
 
   /** Returns a ticket for the token with the hash `tokenHash`. @throws Fault UNAUTHORIZED if the store does not accept the token. */
@@ -58,7 +61,7 @@ export class SessionsService {
 
   /** Starts a session with the hash of a token, or uses up a ticket. @throws Fault UNAUTHORIZED if the store does not accept it. */
   async start(given: { tokenHash: string } | { ticket: string }): Promise<Session & { tokenId: string }> {
-    const session = { cookie: createSecret(), secret: createSecret() };
+    const session = { cookie: this.#mark + createSecret(), secret: createSecret() };
     const hash = this.#hashSession(session);
     const { body } = await ('ticket' in given
       ? this.bus.request(redeemTicket, { hash, ticket: this.#hash('ticket', given.ticket) }, storeWait)
@@ -95,6 +98,12 @@ export class SessionsService {
     }
   }
 
+  /** Returns what this node knows about a session that is not valid. */
+  explainEnd(session: Session): { readonly isOfOtherProcess: boolean; readonly tokenId: string | undefined } {
+    const isOfOtherProcess = !session.cookie.startsWith(this.#mark);
+    return { isOfOtherProcess, tokenId: this.#known.get(this.#hashSession(session))?.tokenId };
+  }
+
   #hash(kind: 'session' | 'ticket', ...secrets: string[]): string {
     return hashToken(JSON.stringify([this.#salt, kind, ...secrets]));
   }
@@ -106,16 +115,16 @@ export class SessionsService {
   /** Records a reply of the store. A late reply cannot make an ended session valid again, and a guessed session takes no place. */
   #remember(hash: string, { session }: ReplyOf<typeof findSession>): string | undefined {
     const known = this.#known.get(hash);
-    if (session && known !== 'ended')
+    if (session && known?.until !== -Infinity)
       this.#known.set(hash, { tokenId: session.tokenId, until: this.clock.monotonic() + session.leftMs });
-    else if (known) this.#known.set(hash, 'ended');
+    else if (known) this.#known.set(hash, { ...known, until: -Infinity });
     deleteOldest(this.#known, knownMax);
     return this.#recall(hash);
   }
 
   #recall(hash: string): string | undefined {
-    const known = this.#known.get(hash) ?? 'ended';
-    return known !== 'ended' && known.until > this.clock.monotonic() ? known.tokenId : undefined;
+    const known = this.#known.get(hash);
+    return known !== undefined && known.until > this.clock.monotonic() ? known.tokenId : undefined;
   }
 }
 

@@ -57,15 +57,20 @@ export class WaitingReasonsService implements OnApplicationBootstrap, OnApplicat
 
   /** Like {@link find}, but the record decides whether the job is paused or delayed, because the leader learns that later. */
   findForRecord({ spec, state, startAt, startsInMs }: JobRecord): { readonly waiting?: Waiting } {
-    if (spec.paused === true && !isJobEnded(state)) return { waiting: explainPause(spec.job, spec.isOrphaned) };
-    if (startsInMs !== undefined && !isJobEnded(state)) return { waiting: explainDelay(startAt!) };
-    const found = this.find(spec.job, state);
-    return found.waiting?.code === 'paused' || found.waiting?.code === 'delay' ? {} : found;
+    const pause = spec.paused === true ? explainPause(spec.job, spec.isOrphaned) : undefined;
+    return this.#findStored(spec.job, state, pause ?? (startsInMs === undefined ? undefined : explainDelay(startAt!)));
   }
 
-  /** Like {@link find}, for a row that the store has read at the time `now`. The leader does not know a job whose start is far away. */
-  findForRow({ job, state, startAt = 0 }: StoredRow, now: number): { readonly waiting?: Waiting } {
-    return startAt > now && !isJobEnded(state) ? { waiting: explainDelay(startAt) } : this.find(job, state);
+  /** Like {@link findForRecord}, for a row that the store has read at the time `now`. */
+  findForRow({ job, state, paused, startAt = 0 }: StoredRow, now: number): { readonly waiting?: Waiting } {
+    const delay = startAt > now ? explainDelay(startAt) : undefined;
+    return this.#findStored(job, state, paused === true ? explainPause(job) : delay);
+  }
+
+  #findStored(job: JobId, state: JobState, stored: Waiting | undefined): { readonly waiting?: Waiting } {
+    if (stored !== undefined && !isJobEnded(state)) return { waiting: stored };
+    const found = this.find(job, state);
+    return found.waiting?.code === 'paused' || found.waiting?.code === 'delay' ? {} : found;
   }
 
   /** Returns why a part waits, like {@link find} for a job. Only pending parts wait. */

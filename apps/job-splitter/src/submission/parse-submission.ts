@@ -171,10 +171,14 @@ function checkSmallObject(field: string, value: object | undefined, hint: string
 function checkRange([from, to]: readonly [number, number]): void {
   const safe = Number.isSafeInteger(from) && Number.isSafeInteger(to);
   if (safe && from <= to && to - from <= itemsMax) return;
-  throw new Fault('REQUEST_INVALID', `the range ${from}:${to} is not valid`, {
-    field: 'input.range',
-    expected: `from ≤ to, at most ${itemsMax} integers, all within ±2^53`,
-  });
+  throw new Fault(
+    'REQUEST_INVALID',
+    `the range ${from}:${to} ${from > to ? 'ends before it begins' : 'is too large'}`,
+    {
+      field: 'input.range',
+      expected: `from ≤ to, at most ${itemsMax} integers, all within ±2^53`,
+    },
+  );
 }
 
 /** Maximum size of a JSON body in bytes, checked before parsing. It leaves space for a specification and a few inline items. */

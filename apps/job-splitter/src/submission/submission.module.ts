@@ -13,6 +13,7 @@ import { ReuserService } from './reuse/reuser.service.js';
 import { JobVariablesService } from './job-variables.service.js';
 import { ResubmissionService, StoredSubmissionsService } from './resubmission.service.js';
 import { ScriptsService } from './code/scripts.service.js';
+import { InputPreviewController } from './input-preview.controller.js';
 import { InputReaderService } from './input-reader.service.js';
 import { InputStorerService } from './input-storer.service.js';
 import { NodeOffersService } from './nodes/node-offers.service.js';
@@ -29,7 +30,7 @@ import { LocalStarterService } from './local-starter.service.js';
 /** Checks scripts, stores input, and creates jobs. */
 @Module({
   imports: [SharedModule, ClusterModule, JobsModule, ObjectsModule],
-  controllers: [OpenJobsController, ScriptsController, SubmitController, SubmitBatchController],
+  controllers: [InputPreviewController, OpenJobsController, ScriptsController, SubmitController, SubmitBatchController],
   providers: [
     ScriptsService,
     CodeBundlesService,

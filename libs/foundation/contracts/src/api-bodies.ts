@@ -300,3 +300,6 @@ export const jobsUploading = defineNodeOperation(
 
 /** The header of a CSV or TSV download that counts the cells with an added apostrophe. */
 export const guardedCellsHeader = 'das-guarded-cells';
+
+/** The fields of a submission that determine its items. */
+export const previewSpecSchema = submissionSchema.pick({ input: true, code: true, command: true });

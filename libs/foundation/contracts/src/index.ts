@@ -38,6 +38,7 @@ export * from './values/rate.js';
 export * from './values/repeat-counts.js';
 export * from './values/repeats.js';
 export * from './values/waiting.js';
+export * from './values/waiting-text.js';
 export * from './values/option-names.js';
 export * from './values/option-text.js';
 export { type OptionUnit, haltPattern, optionUnits, perNodePattern } from './values/option-units.js';

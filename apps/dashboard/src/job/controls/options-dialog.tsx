@@ -12,6 +12,7 @@ import { describeError } from '../../api.js';
 import { fieldsQuery } from '../../submit/fields-query.js';
 import { Dialog } from '../../ui/dialog.js';
 import { Button } from '../../ui/panel.js';
+import { TimeInput, describeTimeInput, usePastQuestion } from '../../ui/time-input.js';
 import ui from '../../ui/ui.module.css';
 import styles from './controls.module.css';
 
@@ -48,37 +49,41 @@ export function OptionsDialog({ job, error, isSaving, onSave, onClose }: Props) 
     return text === undefined ? [] : [[field.path, text === '' ? null : parseOption(field, text)] as const];
   });
   const problem = error ?? loadError;
+  const past = usePastQuestion(edited['startAt']);
   return (
-    <Dialog label={`Options of ${job.name}`} onClose={onClose}>
-      <form
-        className={ui.question}
-        onSubmit={(event) => {
-          event.preventDefault();
-          onSave(Object.fromEntries(changes));
-        }}
-      >
-        <h2>Options of {job.name}</h2>
-        <p>
-          Changes apply to the next parts. An empty field means the default.
-          {job.waiting?.code === 'paused' && ' A new concurrency resumes the job.'}
-        </p>
-        {fields.map((field) => (
-          <Field
-            key={field.path}
-            field={field}
-            text={texts[field.path] ?? ''}
-            onChange={(text) => setEdited({ ...edited, [field.path]: text })}
-          />
-        ))}
-        {problem !== null && <p role="alert">{describeError(problem)}</p>}
-        <div className={ui.actions}>
-          <Button onClick={onClose}>Close</Button>
-          <Button strong type="submit" disabled={isSaving || changes.length === 0}>
-            Save
-          </Button>
-        </div>
-      </form>
-    </Dialog>
+    <>
+      <Dialog label={`Options of ${job.name}`} onClose={onClose}>
+        <form
+          className={ui.question}
+          onSubmit={(event) => {
+            event.preventDefault();
+            past.confirm(() => onSave(Object.fromEntries(changes)));
+          }}
+        >
+          <h2>Options of {job.name}</h2>
+          <p>
+            Changes apply to the next parts. An empty field means the default.
+            {job.waiting?.code === 'paused' && ' A new concurrency resumes the job.'}
+          </p>
+          {fields.map((field) => (
+            <Field
+              key={field.path}
+              field={field}
+              text={texts[field.path] ?? ''}
+              onChange={(text) => setEdited({ ...edited, [field.path]: text })}
+            />
+          ))}
+          {problem !== null && <p role="alert">{describeError(problem)}</p>}
+          <div className={ui.actions}>
+            <Button onClick={onClose}>Close</Button>
+            <Button strong type="submit" disabled={isSaving || changes.length === 0}>
+              Save
+            </Button>
+          </div>
+        </form>
+      </Dialog>
+      {past.question}
+    </>
   );
 }
 
@@ -98,6 +103,14 @@ interface FieldProps {
 }
 
 function Field({ field, text, onChange }: FieldProps) {
+  if (field.unit === 'time')
+    return (
+      <label className={styles.option}>
+        <span>{field.label}</span>
+        <TimeInput value={text} onChange={onChange} />
+        <small>{describeTimeInput()}</small>
+      </label>
+    );
   return (
     <label className={styles.option}>
       <span>{field.label}</span>

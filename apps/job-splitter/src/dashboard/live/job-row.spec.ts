@@ -44,6 +44,9 @@ describe('toRow', () => {
   it.each<[string, Partial<StoredRow>, Partial<RowContext>]>([
     ['25 items/s, 30 s left', {}, { rate: 25, leftMs: 30_000 }],
     ['25 items/s, 30 s left, 1 item failed', { failed: 1 }, { rate: 25, leftMs: 30_000 }],
+    ['0.067 items/s', {}, { rate: 1 / 15 }],
+    ['1 item/s', {}, { rate: 1.01 }],
+    ['250 done so far', {}, { rate: 0 }],
     ['The first items run', { committed: 0 }, {}],
     ['All items are done. The last steps combine the results', { state: 'gathering' }, {}],
     ['All slots are busy', {}, { slots: 0 }],

@@ -1,5 +1,5 @@
 import { type JobRow, type StoredRow, type Waiting, rowLimits, hasAnnotation } from '@das/contracts';
-import { formatBytes } from '@das/kernel';
+import { formatBytes, formatNumber } from '@das/kernel';
 import { toJobGroup } from '@das/store-core';
 
 /** The smallest estimate that the page shows (ms). */
@@ -9,7 +9,7 @@ const estimateMsMin = 5_000;
 export interface RowContext {
   /** Slots that the job uses now. */
   readonly slots: number;
-  /** Items per second; undefined if it is not measured. */
+  /** Items per second; undefined if it is not measured. It is 0 if the items take longer than the measurement. */
   readonly rate: number | undefined;
   /** The leader's estimate of the time until the end (ms), if it has one. */
   readonly leftMs: number | undefined;
@@ -38,7 +38,7 @@ export function toRow(job: StoredRow, context: RowContext): JobRow {
     wallMs,
     ...(job.sealed ? { items } : {}),
     waiting: context.waiting,
-    ...(state === 'running' && rate !== undefined ? { rate: Math.round(rate * 10) / 10 } : {}),
+    ...(state === 'running' && rate ? { rate: rate < 10 ? Number(rate.toPrecision(2)) : Math.round(rate) } : {}),
     ...(state === 'running' && leftMs !== undefined ? { leftMs } : {}),
   };
   return { ...row, summary: summarize(job, row, context).slice(0, rowLimits.summaryChars) };
@@ -62,12 +62,12 @@ function summarize(job: StoredRow, row: Omit<JobRow, 'summary'>, context: RowCon
 function describeProgress({ state, failed }: StoredRow, { done, rate, leftMs }: Omit<JobRow, 'summary'>): string {
   if (state === 'gathering') return 'All items are done. The last steps combine the results';
   const facts = [
-    ...(rate === undefined ? [] : [`${formatCount(rate)} items/s`]),
+    ...(rate === undefined ? [] : [`${rate.toLocaleString('en')} ${rate === 1 ? 'item' : 'items'}/s`]),
     ...(leftMs === undefined ? [] : [`${formatEstimate(leftMs)} left`]),
-    ...(failed === 0 ? [] : [`${formatCount(failed)} ${failed === 1 ? 'item' : 'items'} failed`]),
+    ...(failed === 0 ? [] : [`${formatNumber(failed)} ${failed === 1 ? 'item' : 'items'} failed`]),
   ];
   if (facts.length > 0) return facts.join(', ');
-  return done === 0 ? 'The first items run' : `${formatCount(done)} done so far`;
+  return done === 0 ? 'The first items run' : `${formatNumber(done)} done so far`;
 }
 
 function describeWaiting(
@@ -83,21 +83,19 @@ function describeWaiting(
 function describeFailure({ failure, failed }: StoredRow): string {
   if (failure === undefined) return 'The job failed';
   const item =
-    failure.item === undefined || hasAnnotation(failure, 'item') ? '' : `, item ${formatCount(failure.item + 1)}`;
-  const others = failed > 1 ? ` and ${formatCount(failed - 1)} more` : '';
+    failure.item === undefined || hasAnnotation(failure, 'item') ? '' : `, item ${formatNumber(failure.item + 1)}`;
+  const others = failed > 1 ? ` and ${formatNumber(failed - 1)} more` : '';
   return `${capitalize(getFirstLine(failure.message))}${item}${others}`;
 }
 
 function describeResult({ result, failed }: StoredRow): string {
   const size =
     result === undefined ? '' : `${result.complete ? '' : 'more than '}${formatBytes(result.bytes)} of results`;
-  return failed === 0 ? size : `${size}, ${formatCount(failed)} failed`;
+  return failed === 0 ? size : `${size}, ${formatNumber(failed)} failed`;
 }
 
 const getFirstLine = (text: string): string => text.split('\n', 1)[0] ?? '';
 const capitalize = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
-const formatCount = (value: number): string =>
-  (value < 10 ? Math.round(value * 10) / 10 : Math.round(value)).toLocaleString('en');
 
 /** Rounds an estimate, because its last digits are not accurate. */
 function formatEstimate(ms: number): string {

@@ -187,9 +187,20 @@ export class LiveStateService implements OnApplicationShutdown {
       this.#omitIfLate(this.events.findNewest(id, 'log')),
     ]);
     if (body.job === undefined) throw new Fault('JOB_NOT_FOUND', `job ${id} does not exist`);
-    const { spec, state, sealed, items, createdAt, finishedAt, failure } = body.job;
+    const { spec, state, sealed, items, createdAt, startAt, finishedAt, failure } = body.job;
     const { committed, failed } = toShownCounts(body.counts ?? { committed: 0, failed: 0 }, body.job.rejected);
-    const row = { job: id, name: spec.name, state, sealed, items, committed, failed, createdAt };
+    const row = {
+      job: id,
+      name: spec.name,
+      paused: spec.paused,
+      state,
+      sealed,
+      items,
+      committed,
+      failed,
+      createdAt,
+      startAt,
+    };
     const end = { ...(finishedAt === undefined ? {} : { finishedAt }), ...(failure === undefined ? {} : { failure }) };
     return { ...(await this.#toRow({ ...row, ...end }, slots, event.now)), newestLog };
   }

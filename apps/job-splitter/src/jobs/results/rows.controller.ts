@@ -66,9 +66,10 @@ export class RowsController {
         follow && pair.item === undefined && isFailure(pair.result) ? `${pair.result}\n` : formatRow(pair);
       return void (await sendLines(response, endAtRestart(formatPages(read(), toLine)), { isLive: true }));
     }
-    const { rawCells } = request;
+    const { rawCells, byteOrderMark } = request;
     const { input } = record.spec;
-    const form = input.kind === 'blocks' ? input.table : undefined;
+    const own = input.kind === 'blocks' ? input.table : undefined;
+    const form = { ...own, hasByteOrderMark: byteOrderMark ?? own?.hasByteOrderMark };
     const onGuarded = (count: number | 'unknown'): void => {
       const isGuarded = rawCells !== true && (format === 'csv' || format === 'tsv');
       if (isGuarded && !response.headersSent) response.setHeader(guardedCellsHeader, count);

@@ -87,6 +87,10 @@ export const getRows = defineRoute({
       .describe(
         `for csv and tsv: put no apostrophe before a text that a spreadsheet would run as a formula; otherwise the header \`${guardedCellsHeader}\` has the number of such cells, or \`unknown\``,
       ),
+    byteOrderMark: z
+      .boolean()
+      .optional()
+      .describe('for csv and tsv: begin with the mark by which Excel recognizes UTF-8 (default: as in the input)'),
     partial: flag(
       'return a row for each item that is done; for a table, the job must have ended, and the column `$error` marks the other items',
     ),

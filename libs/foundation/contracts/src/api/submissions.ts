@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { jobViewSchema, submissionSchema } from '../api-bodies.js';
+import { jobViewSchema, previewSpecSchema, submissionSchema } from '../api-bodies.js';
 import { inspectionRequestSchema, scriptInspectionSchema } from '../dashboard.js';
 import { bundleSchema } from '../job.js';
 import { resubmissionRequestSchema } from '../resubmission.js';
@@ -137,6 +137,19 @@ export const inspectScript = defineApiOperation('scripts.inspect', {
   request: inspectionRequestSchema,
   bodyBytesMax: 4 * limits.specBytesMax,
   reply: scriptInspectionSchema,
+});
+
+export const previewInput = defineRoute({
+  summary: 'Get the first items that a job would get from these files. A script needs no `code`. Nothing is stored.',
+  http: 'POST /v1/inputs/preview',
+  scope: 'submit',
+  private: true,
+  request: noFields,
+  upload: { 'multipart/form-data': toForm({ spec: previewSpecSchema, input }) },
+  reply: z.object({
+    items: z.array(text).describe('the JSON text of each item'),
+    input: text.describe('how the input was read'),
+  }),
 });
 
 export const findCode = defineApiOperation('code.find', {

@@ -36,3 +36,11 @@ describe('the surroundings of a job', () => {
     ['echo $LANG', true],
   ])('matter to `%s`: %s', (text, matters) => expect(maySelectLocale(text)).toBe(matters));
 });
+
+it.each([
+  ['Asia/Calcutta', 'Asia/Kolkata'],
+  ['Europe/Kiev', 'Europe/Kyiv'],
+  ['Asia/Saigon', 'Asia/Ho_Chi_Minh'],
+])('the time zone %s gets its present name', (TZ, name) =>
+  expect(describeSurroundings({ TZ })).toEqual({ surroundings: { TZ: name } }),
+);

@@ -10,12 +10,39 @@ export const surroundingVariables: readonly string[] = ['TZ', 'NODE_ENV', 'LANGU
 /** The values of a sandbox whose job has no others. They do not depend on the node. */
 export const defaultSurroundings: Variables = { TZ: 'UTC', LANG: 'C.UTF-8' };
 
+/**
+ * JavaScript reports these zones by their old names, which Debian 13 no longer installs. `Intl` does not translate them.
+ */
+const renamedZones = new Map(
+  Object.entries({
+    'Africa/Asmera': 'Africa/Asmara',
+    'America/Buenos_Aires': 'America/Argentina/Buenos_Aires',
+    'America/Catamarca': 'America/Argentina/Catamarca',
+    'America/Coral_Harbour': 'America/Atikokan',
+    'America/Cordoba': 'America/Argentina/Cordoba',
+    'America/Godthab': 'America/Nuuk',
+    'America/Indianapolis': 'America/Indiana/Indianapolis',
+    'America/Jujuy': 'America/Argentina/Jujuy',
+    'America/Louisville': 'America/Kentucky/Louisville',
+    'America/Mendoza': 'America/Argentina/Mendoza',
+    'Asia/Calcutta': 'Asia/Kolkata',
+    'Asia/Katmandu': 'Asia/Kathmandu',
+    'Asia/Rangoon': 'Asia/Yangon',
+    'Asia/Saigon': 'Asia/Ho_Chi_Minh',
+    'Atlantic/Faeroe': 'Atlantic/Faroe',
+    'Europe/Kiev': 'Europe/Kyiv',
+    'Pacific/Enderbury': 'Pacific/Kanton',
+    'Pacific/Ponape': 'Pacific/Pohnpei',
+    'Pacific/Truk': 'Pacific/Chuuk',
+  }),
+);
+
 /** Returns the field `surroundings` of a submission, without the defaults. `variables.TZ` must be the effective time zone. */
 export function describeSurroundings(variables: Readonly<Record<string, string | undefined>>): {
   surroundings?: Variables;
 } {
   const entries = surroundingVariables.flatMap((name) => {
-    const value = variables[name];
+    const value = (name === 'TZ' && renamedZones.get(variables[name] ?? '')) || variables[name];
     return !value || value === defaultSurroundings[name] ? [] : [[name, value] as const];
   });
   return entries.length === 0 ? {} : { surroundings: Object.fromEntries(entries) };
