@@ -83,3 +83,22 @@ def test_run_sends_no_file_that_the_command_would_not_send(cluster, tmp_path):
 def test_the_cluster_knows_a_bundle_by_the_digest_of_the_client(cluster):
     job = cluster.submit(lambda: __import__('das').job).result(TIMEOUT)
     assert cluster._connection.call('GET', f'/v1/jobs/{job}')['code']['digest'] == cluster._mode.get_bundle([]).digest
+
+
+@pytest.mark.parametrize('sandbox', [False, True])
+def test_calls_see_the_context_variables_of_a_loop(run_python, tmp_path, sandbox):
+    (tmp_path / 'tenants.py').write_text('import contextvars\ntenant = contextvars.ContextVar("t", default="public")')
+    lines = run_python(f"""
+        import das_node, tenants
+
+        def read(_):
+            return tenants.tenant.get()
+
+        with das_node.Cluster(sandbox={sandbox}) as cluster:
+            for name in (None, 'acme', 'other'):
+                if name:
+                    tenants.tenant.set(name)
+                batched = cluster.map(lambda rows: map(read, rows), [1], batch_size=2)
+                print(read(1), cluster.submit(read, 1).result(), *cluster.map(read, [1]), *batched)
+    """)
+    assert lines == [' '.join([name] * 4) for name in ('public', 'acme', 'other')]

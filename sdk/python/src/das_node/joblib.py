@@ -13,6 +13,7 @@ import weakref
 from collections.abc import Callable
 from concurrent import futures
 from contextlib import suppress
+from contextvars import copy_context
 from functools import cache
 from typing import Any
 
@@ -60,6 +61,7 @@ class DasBackend(AutoBatchingMixin, ParallelBackendBase):  # type: ignore[misc]
         self._unfinished: set[futures.Future[Any]] = set()
         self._batches_max: int | None = None
         self._started_at: float | None = None
+        self._context = copy_context()
 
     @property
     def cluster(self) -> Cluster:
@@ -88,11 +90,13 @@ class DasBackend(AutoBatchingMixin, ParallelBackendBase):  # type: ignore[misc]
     def start_call(self) -> None:
         # A loop reads each large array once, as with loky. Otherwise, each batch would compute its digest again.
         self._started_at = time.monotonic()
+        # joblib submits the later batches from another thread.
+        self._context = copy_context()
 
     def submit(self, func: Callable[[], Any], callback: Callable[[Any], object] | None = None) -> Batch:
         pool = self._pool = self._pool or self._take_pool()
         pool.in_flight_max = self._batches_max
-        future = pool.submit(_run_batch, (func,), {}, self._started_at)
+        future = self._context.copy().run(pool.submit, _run_batch, (func,), {}, self._started_at)
         self._unfinished.add(future)
         future.add_done_callback(self._unfinished.discard)
         if callback is not None:

@@ -42,6 +42,21 @@ class Backend(types.ModuleType):
     exact = property(lambda _: _state[0], lambda _, value: _state.__setitem__(0, value))
 backend = Backend('pkg.backend')
 """
+TENANTS = """
+from contextvars import ContextVar
+create = lambda: ContextVar('tenant', default='public')
+tenant = create()
+class Scope:
+    shared = create()
+    def __init__(self): self.own = create()
+scope, by_name = Scope(), {'schema': create()}
+def close_over(variable): return lambda: variable
+get_hidden = close_over(create())
+list_hidden = lambda: [Scope.shared, scope.own, by_name['schema'], get_hidden()]
+def enter(name):
+    for variable in (tenant, *list_hidden()): variable.set(name)
+def read_hidden(): return [variable.get() for variable in list_hidden()]
+"""
 
 
 class SentStateTest(ClientTest):
@@ -98,6 +113,25 @@ class SentStateTest(ClientTest):
             worker = 'job.run_call(open("first").read())' + WORKER.format(is_workspace_job=True)
             printed = self.run_program(f'exec({worker!r}, {{**globals()}})')
             self.assertRegex(printed, f'^None .*{name}.*cannot pickle.*initializer')
+
+    def test_a_call_has_the_context_variables_of_its_caller_and_leaves_none_behind(self):
+        Path('tenants.py').write_text(TENANTS)
+        self.run_program(
+            'import contextvars, os, tenants\nfrom tenants import tenant\n'
+            'def read(): return tenant.get(), *tenants.read_hidden()\n'
+            'def serve(name):\n tenants.enter(name); send(read); os.rename("item", name)\n'
+            'for name in "ab": contextvars.copy_context().run(serve, name)\n'
+            'send(read)'
+        )
+        worker = WORKER.replace("'item'", 'name').replace('print(', 'for name in ("a", "b", "item", "a"): print(')
+        printed = self.run_program(f'exec({worker.format(is_workspace_job=True)!r}, {{**globals()}})')
+        self.assertEqual(printed.splitlines(), [f'{(name,) * 5} None' for name in ('a', 'b', 'public', 'a')])
+
+    def test_a_context_variable_that_cannot_travel_fails_only_the_calls_that_use_it(self):
+        Path('tenants.py').write_text(TENANTS)
+        for result, expected in (('1', '^1 None$'), ('str(tenants.tenant.get())', '^None .*tenants.tenant.*pickle')):
+            self.run_program(f'import tenants; tenants.tenant.set(n for n in [1]); send(lambda: {result})')
+            self.assertRegex(self.run_program(WORKER.format(is_workspace_job=True)), expected)
 
 
 class RecordsTest(unittest.TestCase):

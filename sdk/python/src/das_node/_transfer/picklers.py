@@ -6,6 +6,7 @@ import io
 import os
 import sys
 from collections.abc import Callable
+from contextvars import ContextVar
 from types import CodeType, FunctionType
 from typing import IO, Any, Generic, TypeVar
 
@@ -13,6 +14,7 @@ from das_node._vendor import cloudpickle
 from das_node.errors import publish
 
 from . import internals, namespace, streams, wire
+from .contexts import ContextValue, find_route, follow_route, load_assignment
 from .definitions import Encoded, Snapshot, to_variable
 from .handles import reduce_handle
 from .module_variables import LOCKS
@@ -70,6 +72,10 @@ class CallPickler(Pickler):
         kind = type(value)
         if kind is Changed:
             return bytes, (self._dump_separately(dict(value)),)
+        if kind is ContextValue:
+            return load_assignment, (value.route, value.name, self._dump_or_explain(value.value))
+        if kind is ContextVar and (route := find_route(value)):
+            return follow_route, route
         if kind is Ref:
             self._include(value._encoded)
             # The stored value has the variables as they were at `put`.
@@ -93,6 +99,12 @@ class CallPickler(Pickler):
         self.objects += pickler.objects
         self.code += pickler.code
         return file.getvalue()
+
+    def _dump_or_explain(self, value: object) -> bytes | str:
+        try:
+            return self._dump_separately(value)
+        except Exception as error:
+            return str(error)
 
     def _refer(self, value: Any) -> tuple[Any, ...] | None:
         """Returns a reference to a variable. Arguments are copies, unless only their identity matters."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 import dis
 import sys
 from collections.abc import Iterable
+from contextvars import ContextVar
 from enum import Enum
 from functools import lru_cache, partial
 from operator import is_
@@ -17,7 +18,7 @@ from .reducers import CACHED_FUNCTION, has_name, read_member
 
 ATOMS = frozenset({type(None), bool, int, float, complex, str, bytes, range})
 CONTAINERS = frozenset({tuple, list, set, frozenset})
-CONSTANTS = ATOMS | {object, CodeType, ModuleType, MethodDescriptorType}
+CONSTANTS = ATOMS | {object, CodeType, ContextVar, ModuleType, MethodDescriptorType}
 # Above this number of parts, pickling is faster.
 PARTS_MAX = 1000
 

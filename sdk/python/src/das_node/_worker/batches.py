@@ -8,6 +8,7 @@ from typing import Any
 
 from das_node import worker
 from das_node._transfer import wire
+from das_node._transfer.contexts import leave_context
 from das_node._transfer.shared_arrays import NotShared
 from das_node._transfer.streams import parse_stream
 
@@ -59,6 +60,8 @@ def _run_batch(calls: list[list[str]], guard: AbstractContextManager[None]) -> l
         if has_retry(error):
             raise
         outcomes = [wire.ERROR_MARK + encode_masked(describe(error, function, columns, {}))] * len(calls)
+    finally:
+        leave_context()
     return [add_report(outcome) if isinstance(outcome, str) else outcome for outcome in outcomes]
 
 

@@ -18,6 +18,7 @@ from typing import Any
 from das_node import worker
 from das_node._transfer import namespace, wire
 from das_node._transfer.arena import append_record
+from das_node._transfer.contexts import enter_context, leave_context
 from das_node._transfer.handles import take_key
 from das_node._transfer.log_files import append_to_log_files
 from das_node._transfer.lost_state import watch
@@ -139,6 +140,8 @@ def _run(
         if has_retry(error):
             raise
         outcome = wire.ERROR_MARK + encode_masked(describe(error, function, args, kwargs))
+    finally:
+        leave_context()
     return add_report(outcome)
 
 
@@ -194,18 +197,22 @@ def _map_argument(name: str) -> object:
 
 
 def load_function(text: str) -> Any:
-    """Returns the function of a call. It is loaded again if an earlier call could have changed it."""
+    """Returns the function of a call, and sets its context variables until `leave_context`.
+
+    The function is loaded again if an earlier call could have changed it.
+    """
     loaded = kept.get(text)
     if loaded is None:
         with _preparing:
             error = prepare_process()
         if error:
             raise error.with_traceback(None)
-        function, is_shared, settings, filters = wire.decode(text, map_object)
-        loaded = (partial(run_filtered, filters, function) if filters else function, settings)
+        function, is_shared, settings, filters, context = wire.decode(text, map_object)
+        loaded = (partial(run_filtered, filters, function) if filters else function, settings, context)
         if is_shared:
             keep(text, loaded)
     apply_settings(loaded[1])
+    enter_context(loaded[2])
     return loaded[0]
 
 

@@ -14,6 +14,7 @@ from weakref import WeakKeyDictionary
 from das_node._client.api.objects import Objects
 from das_node._client.jobs.submission import list_texts
 from das_node._transfer import wire
+from das_node._transfer.contexts import read_context
 from das_node._transfer.definitions import Encoded, Snapshot, Watched
 from das_node._transfer.namespace import Key
 from das_node._transfer.picklers import ARGUMENTS_INLINE_MAX, CallPickler, SharedPickler, VariablePickler
@@ -105,12 +106,14 @@ def _encode_part(
 def encode_function(function: object, store: Objects, since: float) -> Encoded:
     """Returns the function of one call. It is pickled again only if it, or a variable that it uses, may have changed."""
     remembered, settings = _remembered.setdefault(store, {}), (read_settings(), describe_filters())
+    context = read_context()
+    parts = [function, *(part for one in context for part in (one.route, one.value))]
     known, stream = remembered.get(id(function)), open_stream()
-    if known and known.settings == settings and is_same(known.stamp, known.watched.take_stamp(function)):
+    if known and known.settings == settings and is_same(known.stamp, known.watched.take_stamp(*parts)):
         return known.encoded._replace(stream=stream)
-    value = (function, is_stateless(function), *settings)
+    value = (function, is_stateless(function), *settings, context)
     encoded, watched = _encode_part('function', value, store, since, 2 * FUNCTION_INLINE_MAX)
-    if stamp := watched.take_stamp(function):
+    if stamp := watched.take_stamp(*parts):
         if len(remembered) >= REMEMBERED_MAX:
             remembered.clear()
         remembered[id(function)] = Remembered(encoded, watched, stamp, settings)
@@ -122,7 +125,7 @@ def encode_map_function(function: object, store: Objects, since: float) -> Encod
     snapshot, stream = _take_snapshot(store, since, MAP_FUNCTION_INLINE_MAX), open_stream()
     # As in a loop, the calls of one map share a closure. `since` shows a worker that the next map has a new one.
     sharing = is_stateless(function) or (type(function) is FunctionType and since)
-    value = (function, sharing, read_settings(), describe_filters())
+    value = (function, sharing, read_settings(), describe_filters(), read_context())
     encoded = encode(value, store, since, MAP_FUNCTION_INLINE_MAX, snapshot=snapshot, kind=SharedPickler)
     return encoded._replace(snapshot=snapshot, stream=stream)
 
