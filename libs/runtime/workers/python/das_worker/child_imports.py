@@ -57,8 +57,29 @@ class LockLost(LockError):
     pass
 
 
-def lock(name, ttl=30, wait=60):
-    raise LockError('das.lock works only in the process of the script, not in its child processes')
+class ObjectError(Exception):
+    pass
+
+
+class Fail(Exception):
+    pass
+
+
+class Retry(Exception):
+    def __init__(self, message='', after=None, pause=False):
+        super().__init__(message)
+        self.after, self.pause = after, pause
+
+
+def _refuse(name, error):
+    def refuse(*args, **kwargs):
+        raise error('das.%s works only in the process of the script, not in its child processes' % name)
+
+    return refuse
+
+
+lock, output_dir = _refuse('lock', LockError), _refuse('output_dir', RuntimeError)
+object, put = _refuse('object', ObjectError), _refuse('put', ObjectError)
 
 
 def progress(share=None):

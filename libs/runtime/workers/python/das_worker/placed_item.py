@@ -53,6 +53,10 @@ class PlacedItem(Started):
     def ours(self) -> bool:
         return self._channel.ours
 
+    @property
+    def has_ended(self) -> bool:
+        return self._unended.locked()
+
     def send(self, kind: str, *chunks: bytes | memoryview) -> None:
         self._channel.send(Message.OF_ITEM, ID.pack(self.number), create_frame(kind, *chunks))
 
@@ -74,12 +78,12 @@ class PlacedItem(Started):
         """Waits until the rates of its job let the item start. Returns False if it has ended meanwhile."""
         while self.head.get('needsStart') and not is_valid(self.ask({'op': 'start'})):
             pass
-        return not self._unended.locked()
+        return not self.has_ended
 
     def write(self, fd: int, data: bytes) -> None:
         """Sends whole lines, because `print` writes each of its arguments separately."""
         data = self._partial_lines[fd] + data
-        is_ready = b'\n' in data or len(data) >= PRINT_BYTES_MAX or self._unended.locked()
+        is_ready = b'\n' in data or len(data) >= PRINT_BYTES_MAX or self.has_ended
         self._partial_lines[fd] = b'' if is_ready else data
         for at in range(0, len(data) if is_ready else 0, PRINT_BYTES_MAX):
             self.send(Message.PRINTED, bytes([fd]), data[at : at + PRINT_BYTES_MAX])

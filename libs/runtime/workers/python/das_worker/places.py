@@ -9,6 +9,7 @@ from time import monotonic
 
 from . import failures
 from .channel import FD, Closed, Message, create_frame, dumps
+from .item_threads import follow_threads, require_owner
 from .mapping import refuse_line, text_of
 from .outcomes import Outcome, to_failure
 from .overlap_items import NoThread, ScriptItems, explain_no_thread, run_in_thread
@@ -77,7 +78,8 @@ class Places:
         self._checked_at = monotonic()
         self._woken = self._loop.create_future()
         route_prints(is_open=True)
-        state.find_placed, state.list_running = find_placed, self._list_blocking
+        follow_threads()
+        state.find_placed, state.list_running = require_owner, self._list_blocking
         state.locks.find = lambda: item.locks if (item := find_placed()) else state.locks
         state.on_progress = self._record_progress
         script.describe_part({})

@@ -25,6 +25,25 @@ it('a script can use its functions in its child processes', async () => {
   );
 });
 
+const raising = `
+import das, multiprocessing
+from das import Retry
+list_names = lambda: sorted(name for name in dir(das) if name[0] != '_')
+def work(item):
+    if item:
+        raise Retry('later', after=7)
+    return list_names()
+def map(item):
+    with multiprocessing.get_context('forkserver').Pool(1) as pool:
+        return sorted(set(list_names()) - set(pool.apply_async(work, [item]).get(20)))
+`;
+
+it('a child process has each name of the module das, and its exceptions keep their meaning', async () => {
+  const { worker } = await load(createPythonJob(raising));
+  const { lines, failures } = await runPart(worker, mapRange(0, 2));
+  expect({ lines, failures }).toMatchObject({ lines: ['[]'], failures: [{ retry: 7_000 }] });
+});
+
 const forking = `
 import os, sys
 def map(item):

@@ -69,6 +69,7 @@ const modules = [
   'overlap_items',
   'tracing',
   'placed_item',
+  'item_threads',
   'places',
   'watcher',
   'main',

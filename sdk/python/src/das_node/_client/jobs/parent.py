@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import re
 import traceback
+from contextlib import suppress
 
 from das_node import worker
 from das_node.errors import DasError
@@ -15,7 +16,10 @@ NAME = re.compile(r'[A-Za-z0-9_-]{1,64}')
 def find_parent() -> dict[str, str] | None:
     """Returns the job and the node of the running call. A child process of a workspace job finds them in its environment."""
     if worker.is_worker():
-        return {'job': worker.job, 'node': worker.node}
+        # A thread that has outlived its item has no slot to lend.
+        with suppress(RuntimeError):
+            return {'job': worker.job, 'node': worker.node}
+        return None
     parent = {'job': os.environ.get('DAS_JOB', ''), 'node': os.environ.get('DAS_NODE', '')}
     return parent if all(map(NAME.fullmatch, parent.values())) else None
 
