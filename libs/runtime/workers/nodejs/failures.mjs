@@ -41,12 +41,17 @@ function formatMessage(thrown) {
     if (thrown instanceof ExitRequest) return thrown.message;
     if (!(thrown instanceof Error) && !isError(thrown)) return `threw ${inspect(thrown, { depth: 2 })}`;
     const name = nameOf(thrown);
-    const message = thrown.message || listAggregated(thrown).join('; ');
+    const own = isSuppressing(thrown) ? formatMessage(thrown.error) : thrown.message;
+    const message = own || listAggregated(thrown).join('; ');
     return message ? `${name}: ${message}` : name;
   } catch {
     return '(its message cannot be read)';
   }
 }
+
+/** If both a `using` block and its disposal fail, `error` is the error of the disposal, and `suppressed` that of the block. */
+const isSuppressing = (thrown) => thrown?.name === 'SuppressedError' && 'suppressed' in thrown;
+const findCause = (thrown) => (isSuppressing(thrown) ? thrown.suppressed : thrown?.cause);
 
 /** The `AggregateError` of a connection to a name with several addresses has no message of its own. */
 const listAggregated = ({ errors }) =>
@@ -59,7 +64,8 @@ const listAggregated = ({ errors }) =>
 
 /** Returns the message and the code of an error and of its causes. */
 function listChain(thrown, depth = 0) {
-  const { code, cause } = Object(thrown);
+  const { code } = Object(thrown);
+  const cause = findCause(thrown);
   const hasCode = typeof code === 'string' || typeof code === 'number';
   const own = {
     message: scrub(short(formatMessage(thrown), causeChars)),
@@ -89,11 +95,11 @@ function framesOf(thrown) {
 function tracebackOf(thrown, sources, depth = 0) {
   const frames = framesOf(thrown)?.map((line) => sources.shorten(line)) ?? [];
   // A cause is listed even without frames of the script. For example, only the cause of "fetch failed" names the reason.
-  if (frames.length === 0 && depth === 0 && thrown?.cause === undefined) return undefined;
+  const inner = findCause(thrown);
+  if (frames.length === 0 && depth === 0 && inner === undefined) return undefined;
   const shown = depth === 0 ? sources.excerpt(frames) : undefined;
   const text = [...(shown ? [shown] : []), formatMessage(thrown), ...frames].join('\n');
-  const cause =
-    thrown?.cause !== undefined && depth < causesMax ? tracebackOf(thrown.cause, sources, depth + 1) : undefined;
+  const cause = inner !== undefined && depth < causesMax ? tracebackOf(inner, sources, depth + 1) : undefined;
   return cause === undefined ? text : `${text}\nCaused by: ${cause}`;
 }
 

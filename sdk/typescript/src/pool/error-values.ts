@@ -5,7 +5,9 @@ import { type ValueRecord, createRecordReviver, getTag, prepareKey } from './rec
 
 const builtInClasses = [EvalError, RangeError, ReferenceError, SyntaxError, TypeError, URIError];
 /** The properties of an error that are not enumerable. `errors` belongs to `AggregateError`. */
-const hiddenKeys = new Set(['name', 'message', 'stack', 'cause', 'errors']);
+const commonKeys = ['name', 'message', 'stack', 'cause', 'errors'];
+const listHiddenKeys = (name: unknown): string[] =>
+  name === 'SuppressedError' ? [...commonKeys, 'error', 'suppressed'] : commonKeys;
 
 export const isError = (value: unknown): value is Error =>
   typeof value === 'object' && (value instanceof Error || ['Error', 'DOMException'].includes(getTag(value)));
@@ -13,7 +15,9 @@ export const isError = (value: unknown): value is Error =>
 /** Returns the record of an error, or false for any other value. The name comes first, because it selects the class. */
 export function describeError(value: unknown): ValueRecord | false {
   if (!isError(value)) return false;
-  const hidden = [...hiddenKeys].filter((key) => key in value).map((key) => [key, value[key as keyof Error]]);
+  const hidden = listHiddenKeys(value.name)
+    .filter((key) => key in value)
+    .map((key) => [key, value[key as keyof Error]]);
   return Object.fromEntries([...hidden, ...Object.entries(value)]) as ValueRecord;
 }
 
@@ -45,6 +49,7 @@ export const createError = (name: unknown): Error => Object.assign(constructErro
 
 function constructError(name: unknown): Error {
   if (name === 'AggregateError') return new AggregateError([]);
+  if (name === 'SuppressedError') return new SuppressedError(undefined, undefined);
   if (name === 'Fail') return new Fail();
   if (name === 'Retry') return new Retry();
   return new (builtInClasses.find((known) => known.name === name) ?? Error)();
@@ -62,8 +67,14 @@ export function defineJson(error: object, json: unknown): void {
 function fillError(error: Error, record: ValueRecord): void {
   const { $json, ...fields } = record;
   if ('$json' in record) defineJson(error, $json);
+  const hiddenKeys = listHiddenKeys(fields['name']);
   for (const [key, value] of Object.entries(fields)) {
     prepareKey(error, key);
-    Object.defineProperty(error, key, { value, enumerable: !hiddenKeys.has(key), writable: true, configurable: true });
+    Object.defineProperty(error, key, {
+      value,
+      enumerable: !hiddenKeys.includes(key),
+      writable: true,
+      configurable: true,
+    });
   }
 }

@@ -115,3 +115,9 @@ describe.each(['name', 'message', 'stack'])('a hostile error with an instance as
     expect(toString).not.toHaveBeenCalled();
   });
 });
+
+it('keeps both errors of a failed `using` block', () => {
+  const copied = copy(new SuppressedError(new Error('close'), new RangeError('query')));
+  expect(copied).toBeInstanceOf(SuppressedError);
+  expect([copied.error, copied.suppressed].map(String)).toEqual(['Error: close', 'RangeError: query']);
+});

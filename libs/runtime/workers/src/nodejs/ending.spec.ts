@@ -145,3 +145,12 @@ it('an idle worker that calls process.exit runs its exit handlers, and is replac
     await bench.close();
   }
 });
+
+it('reports both errors if a `using` block and its disposal fail', async () => {
+  const script = await load(`export function map() {
+  using connection = { [Symbol.dispose]() { throw new Error('close'); } };
+  throw new RangeError('query');
+}`);
+  const { failures } = await runPart(script.worker, mapRange(0, 1));
+  expect(failures[0]?.thrown).toEqual([{ message: 'SuppressedError: Error: close' }, { message: 'RangeError: query' }]);
+});
