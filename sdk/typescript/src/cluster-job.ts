@@ -77,7 +77,7 @@ export class ClusterJob implements JobSource {
   /** The files and variables of a workspace job are no part of the stored job. Only its launch says which of them the code may have. */
   async retry(key: string | undefined, signal: AbortSignal): Promise<JobSource> {
     const { connection, facts, launch } = this;
-    const { id, workspace } = await this.read(signal);
+    const { id, workspace, items } = await this.read(signal);
     if (workspace === undefined)
       return new ClusterJob(connection, (await connection.submit({ body: {}, key, retryOf: id }, signal)).id, facts);
     if (launch === undefined)
@@ -85,7 +85,8 @@ export class ClusterJob implements JobSource {
         `only the handle that submit has returned knows the files and variables of job ${id}`,
         `run das retry ${id} in the folder of its submitter; any handle can retry a job with sandbox: true`,
       );
-    const started = await connection.launch({ ...launch, key, retryOf: id }, signal);
+    const continues = { job: id, workspace, hasResults: items.committed > 0 };
+    const started = await connection.launch({ ...launch, key, retryOf: id, continues }, signal);
     await started.finish();
     return new ClusterJob(connection, started.id, facts, launch);
   }

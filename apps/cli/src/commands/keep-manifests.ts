@@ -20,7 +20,9 @@ import { endManifest } from '@das/file-service';
 import { type Decided, decideVariables, findJob, searchJob, tidyJobs } from '@das/workspace-client';
 import { CliClient, hasHosts } from '../client/cli-client.js';
 import type { Context } from '../context.js';
+import { recallCode } from '../modes/code-version.js';
 import { LateChangeError, checkLateChanges } from '../modes/late-changes.js';
+import { describeModules } from '../modes/project-modules.js';
 import { startBackgroundService } from '../modes/serving/background.js';
 import { askProgramUser, readMachines } from '../modes/variable-sources.js';
 import { ClusterClients } from './up/cluster-clients.js';
@@ -147,7 +149,7 @@ class ManifestWriter {
   }
 
   async #create(request: CreateRequest): Promise<Created> {
-    const { fields, isSession, startedAt } = request;
+    const { fields, isSession, startedAt, continues } = request;
     // A busy server leaves many of these requests behind, and they would delay the cancellation of its jobs.
     this.ended.throwIfAborted();
     // A wrong line among these paths must stop every submission.
@@ -160,12 +162,15 @@ class ManifestWriter {
     // This process is a child of the program, which can send its current limits itself.
     const inherited = readProcessSettings({ ...this.context.io.callerAttributes, openFiles: undefined });
     const { umask = inherited.umask, limits = inherited.limits } = fields;
+    const earlier = continues && (await this.#manifests.readLocalRecord(continues.workspace));
     const manifest = {
       ...fields,
       ...inherited,
       grants,
       // A session of Python has the texts of its modules.
       codeAt: fields.codeAt ?? (isSession ? undefined : this.context.clock.now()),
+      ...(continues && earlier && (await recallCode(earlier, continues))),
+      modules: isSession ? undefined : await describeModules(fields, earlier),
       umask,
       limits,
       timeZone: readTimeZone(fields.variables),

@@ -2,7 +2,8 @@ import { readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { decodeSource, sha256 } from '@das/bundles';
 import type { Origin } from '@das/contracts';
-import type { LocalJobRecord } from '@das/local-workspaces';
+import { UsageError } from '@das/kernel';
+import { type LocalJobRecord, listEditedModules } from '@das/local-workspaces';
 
 /**
  * A resubmission runs the stored text of a script, but reads its modules as they are now. If the script has been edited or removed, newer
@@ -21,4 +22,22 @@ export async function recallCodeAt(earlier: LocalJobRecord, origin: Origin | und
     // A script that a program has given as text never had a file.
     return source && codeAt;
   }
+}
+
+/**
+ * Returns the fields with which the retry of a program runs the stored script of the `earlier` job, as `das retry` does.
+ * @throws UsageError if it would mix the results of two versions of a module.
+ */
+export async function recallCode(
+  earlier: LocalJobRecord,
+  { job, hasResults }: { readonly job: string; readonly hasResults: boolean },
+): Promise<Pick<LocalJobRecord, 'code' | 'codeAt'>> {
+  const edits = earlier.code.command === undefined ? listEditedModules(earlier) : [];
+  if (hasResults && edits.length > 0)
+    throw new UsageError(`since job ${job}, the module ${edits[0]} has changed, so a retry would mix two versions`, {
+      hint: `submit the items again, or keep the finished results with: das retry ${job} --yes`,
+    });
+  // Modules with their old content belong to the stored script, whenever they were written.
+  const codeAt = edits.length === 0 ? undefined : await recallCodeAt(earlier, undefined);
+  return { code: earlier.code, ...(codeAt !== undefined && { codeAt }) };
 }

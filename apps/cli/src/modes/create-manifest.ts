@@ -34,6 +34,7 @@ import type { ProcessIo } from '../process-io.js';
 import { recallCodeAt } from './code-version.js';
 import type { Draft } from './mode.js';
 import { findLackingProgram, listNeededPrograms } from './needed-programs.js';
+import { describeModules } from './project-modules.js';
 
 /** All that a workspace manifest needs besides the job. */
 export interface ManifestSource extends ClusterAccount {
@@ -103,7 +104,8 @@ export async function createManifest(
     code.command?.once === true || idempotencyKey !== undefined
       ? undefined
       : findSeries(manifest, earlier, joblog?.path);
-  return { ...manifest, series, programs: listNeededPrograms(manifest) };
+  const modules = await describeModules(manifest, program === undefined ? earlier : undefined);
+  return { ...manifest, series, modules, programs: listNeededPrograms(manifest) };
 }
 
 /** Like {@link findLackingProgram}, for a job that has no manifest yet. */

@@ -96,6 +96,8 @@ export interface LocalJobRecord {
   readonly code: ManifestCode;
   /** The time at which `code` was last known to be current (ms since 1970). No worker starts with a module that has changed since. */
   readonly codeAt?: number | undefined;
+  /** The SHA-256 of each module of the project that the script, or a script of the command, imports. The keys are absolute paths. */
+  readonly modules?: Readonly<Record<string, string>> | undefined;
   /** The parameters as the person has given them, before the script declares their types and defaults. */
   readonly params: Readonly<Record<string, unknown>>;
   /** Omitted unless the code is shell text. */

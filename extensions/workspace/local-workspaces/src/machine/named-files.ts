@@ -83,7 +83,7 @@ export class NamedFiles {
   constructor(
     private readonly job: Pick<
       WorkspaceManifest,
-      'folder' | 'code' | 'codeFolder' | 'shellText' | 'params' | 'variables'
+      'folder' | 'code' | 'codeFolder' | 'shellText' | 'params' | 'variables' | 'modules'
     >,
     private readonly hasFileItems: boolean,
   ) {
@@ -111,6 +111,11 @@ export class NamedFiles {
     const { code, codeFolder } = this.job;
     const program = code.command?.run === 'file' ? [`${codeFolder}/${code.filename}`] : [];
     return findFiles(this.#toPaths([...program, ...this.#inputWords.fixed])).filter(({ stats }) => stats.isFile());
+  }
+
+  /** Returns the modules that the scripts of a command import. */
+  findCommandModules(): NamedFile[] {
+    return this.job.code.command === undefined ? [] : findFiles(Object.keys(this.job.modules ?? {}));
   }
 
   /** Returns the folders of all paths that an item names, and of their link targets. They need not exist. */

@@ -22,6 +22,7 @@ export const localJobRecordSchema = z.object({
     command: z.object({ run, words, once, stdin, values }).optional(),
   }),
   codeAt: z.number().optional(),
+  modules: z.record(path, z.string()).optional(),
   params: z.record(z.string(), z.unknown()),
   shellText: z.string().optional(),
   series: z
@@ -128,6 +129,8 @@ export const manifestRequestSchema = z.discriminatedUnion('action', [
     fields: manifestSchema.omit({ key: true, place: true, attributes: true }).partial({ umask: true, limits: true }),
     isSession: z.boolean(),
     program: programFactsSchema.default({}),
+    /** For a retry: the job that it continues, and whether it keeps results of that job. */
+    continues: z.object({ job: z.string(), workspace: digestSchema, hasResults: z.boolean() }).optional(),
     /** The time at which the program has loaded its client (ms since 1970). */
     startedAt: z.number().optional(),
   }),

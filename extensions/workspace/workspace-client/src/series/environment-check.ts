@@ -8,6 +8,7 @@ import {
   compareEnvironments,
   isNotedVariable,
   isSessionVariable,
+  listEditedModules,
   listNamedVariables,
   toFunctionName,
 } from '@das/local-workspaces';
@@ -20,6 +21,8 @@ import type { RecordedJob } from './other-series.js';
 export interface SeriesDraft {
   readonly spec: Readonly<Record<string, unknown>>;
   readonly retryOf?: string;
+  /** Undefined for a resubmission that runs the stored code. */
+  readonly program?: unknown;
   readonly joblog?: JoblogStart | undefined;
   /** Closes an input that can be read only once. Undefined for other inputs. */
   readonly close?: (() => void) | undefined;
@@ -45,6 +48,9 @@ export class EnvironmentCheck {
   /** The texts of the differences that the person has accepted on the terminal. */
   readonly #accepted = new Set<string>();
 
+  /** The present digests of modules. Undefined for a command, which keeps its series after a correction. */
+  readonly #modules: Map<string, string> | undefined;
+
   constructor(
     private readonly context: CheckContext,
     manifest: WorkspaceManifest,
@@ -52,12 +58,18 @@ export class EnvironmentCheck {
   ) {
     const namesAll = !runsItems(manifest.shellText ?? '', manifest.code.command?.values);
     this.#acceptsAll = context.acceptsChanges || (draft.joblog?.isResumed === true && namesAll);
+    this.#modules = manifest.code.command === undefined ? new Map(Object.entries(manifest.modules ?? {})) : undefined;
     this.#continuation = {
       environment: context.manifests.describeEnvironment(manifest),
       named: listNamedVariables(manifest),
       granted: manifest.grants.variables,
       given: Object.keys(draft.spec['env'] ?? {}),
     };
+  }
+
+  /** Returns the modules of an earlier job's script that have another content now. */
+  listEdits({ localRecord }: FoundMember): string[] {
+    return this.#modules && localRecord ? listEditedModules(localRecord, this.#modules) : [];
   }
 
   /** Checks the job that is continued. */
@@ -84,12 +96,29 @@ export class EnvironmentCheck {
   /** Only the cluster knows which further jobs give results. So each job gets its difference, unless the person has accepted it. */
   async markJobs(jobs: readonly SeriesJob[], members: readonly FoundMember[]): Promise<SeriesJob[]> {
     const marked = [...jobs];
-    for (const [at, { workspace, localRecord }] of this.#acceptsAll ? [] : members.entries()) {
+    for (const [at, member] of this.#acceptsAll ? [] : members.entries()) {
+      const { workspace, localRecord } = member;
       const found = workspace === undefined ? [] : await this.#compare(workspace, localRecord?.environment);
       const open = (found ?? []).filter(({ severity, text }) => severity !== 'note' && !this.#accepted.has(text));
+      open.push(...this.#compareModules(member));
       if (open.length > 0) marked[at] = { ...jobs[at]!, difference: shorten(joinTexts(open)) };
     }
     return marked;
+  }
+
+  /** The cluster reads no results of the job that a resubmission only refers to. So this checks whether it has any. */
+  async checkModules(resubmitted: FoundMember, hasResults: () => Promise<boolean>): Promise<void> {
+    const found = this.#acceptsAll ? [] : this.#compareModules(resubmitted);
+    if (found.length === 0 || !(await hasResults())) return;
+    throw new UsageError(`${describe(resubmitted.job, found.slice(0, 3))}. No item has started`, {
+      hint: 'add --all to run all items with the new version; --yes keeps the results of the old one',
+    });
+  }
+
+  /** A corrected script keeps the results on purpose. */
+  #compareModules(member: FoundMember): Difference[] {
+    const edited = this.draft.program === undefined ? this.listEdits(member) : [];
+    return edited.map((path) => ({ text: `${path} has changed`, severity: 'question' }));
   }
 
   /** Returns undefined if the local record of the job was deleted meanwhile. @throws OlderManifestError. */

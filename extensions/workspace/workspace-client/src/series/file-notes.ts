@@ -64,7 +64,9 @@ export class FileNotes {
       at > since &&
       at < parseTime(this.job.createdAt) &&
       !runs.some(({ startedAt, endedAt }) => startedAt <= at && at <= endedAt);
-    const changed = this.#files.findFixedInputs().filter((file) => isBetweenJobs(getChangeTime(file)));
+    const changed = [...this.#files.findFixedInputs(), ...this.#files.findCommandModules()].filter((file) =>
+      isBetweenJobs(getChangeTime(file)),
+    );
     const names = new Set(changed.map(({ path }) => relative(this.context.manifest.folder, path)));
     return [...names].map(
       (name) => `${name} has changed after kept items ran; to run all items again: das retry ${this.job.id} --all`,

@@ -54,6 +54,9 @@ export async function joinSeries(
   if (resubmitted !== undefined) await check.checkJob(draft.retryOf!, resubmitted);
   if (resubmitted !== undefined && spec['items'] !== 'all') {
     const memory = await readResubmissionMemory(members, resubmitted, others);
+    const own = memory.find(({ workspace }) => workspace === resubmitted);
+    if (own !== undefined)
+      await check.checkModules(own, async () => (await findJob(context, own.job))?.items.committed !== 0);
     const jobs = await check.markJobs(await describeJobs(context, memory), memory);
     return { place, fields: { series: { jobs: await applyInDoubtFlag(context, manifest, jobs, draft.retryOf!) } } };
   }
@@ -101,7 +104,8 @@ async function resume(
   found: readonly FoundMember[],
   joblog?: KnownLog,
 ): Promise<Joined> {
-  const memory = selectHistoryJobs(found);
+  const history = selectHistoryJobs(found);
+  const memory = joblog === undefined ? selectSameCode(context, check, history) : history;
   const keepsFailed = joblog?.keepsFailed;
   if (memory[0]?.workspace !== undefined) await check.checkJob(memory[0].job, memory[0].workspace);
   if (joblog === undefined || countsByValue(joblog, memory)) {
@@ -120,6 +124,15 @@ async function resume(
     place: { ...place, isFirst: true },
     fields: { resume: true, series: { jobs, keepsFailed, logged } },
   };
+}
+
+/** An edit of a module counts like one of its script, which begins another series. An open job still must share no item. */
+function selectSameCode(context: JoinContext, check: EnvironmentCheck, members: readonly FoundMember[]): FoundMember[] {
+  const same = members.filter((member) => member.isOpen || check.listEdits(member).length === 0);
+  const [newest] = members;
+  if (newest !== undefined && newest !== same[0])
+    context.note(`${check.listEdits(newest)[0]} has changed since job ${newest.job}, so its results are not kept`);
+  return same;
 }
 
 /** The resubmitted job is missing in the series if Python has submitted it, or if its log has begun again. */
