@@ -370,6 +370,7 @@ export const inTests = {
     'fast-check',
     'express',
     'supertest',
+    'nestjs-cls',
     '@readme/openapi-parser',
     'tar',
     'fflate',

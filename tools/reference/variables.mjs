@@ -9,6 +9,10 @@ import {
   harmlessVariables,
   secretWords,
 } from '../../extensions/workspace/local-workspaces/dist/core/environment/harmless-variables.js';
+import {
+  debuggingVariables,
+  machineVariables,
+} from '../../extensions/workspace/local-workspaces/dist/core/environment/machine-variables.js';
 import { joinBlocks } from './markdown.mjs';
 
 const formatNames = (names) => `\`${names.replaceAll(' ', '`, `')}\``;
@@ -28,6 +32,17 @@ export const formatVariables = () =>
     'The basic variables and the following ones reach other machines without [a decision](workspace.md#variables). `*` stands for any text.',
     formatGroups(harmlessVariables),
     `A listed variable still needs a decision if its value has a URL with a login, or if its name has one of these words after a \`_\`: ${formatNames(secretWords)}. No variable with the value \`/dev/null\` needs one.`,
+    '## Variables of the machine',
+    "The option `env: 'all'` of the TypeScript client sends neither the basic variables, nor the settings of `das`, nor the following ones. A package in a pool [may read them](typescript.md#configuration-and-secrets) although the worker lacks them.",
+    formatGroups(
+      Object.fromEntries(
+        Object.entries(machineVariables).filter(([group, names]) => names !== harmlessVariables[group]),
+      ),
+    ),
+    `The list also has these groups of the harmless variables: ${Object.keys(machineVariables)
+      .filter((group) => machineVariables[group] === harmlessVariables[group])
+      .join(', ')}.`,
+    `A package may also read the variables for debugging, which \`env: 'all'\` sends: ${formatNames(debuggingVariables)}.`,
     '## Variables of a session',
     '`das retry` and `--resume` [compare your variables](workspace.md#changed-variables) with those of the earlier job. They ignore the [settings](settings.md) of `das` and the following ones, unless the command or `--env` names them. `*` stands for any text.',
     formatGroups(sessionVariables),

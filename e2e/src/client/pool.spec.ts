@@ -3,6 +3,7 @@ import { createTestFolder } from '@das/testing/folder';
 import { followSteps, listBlocks, listSteps, readPage } from '../pages/page.js';
 import { addDasToPath } from '../support/das-on-path.js';
 import { clusterForTests, shared, userHome, writeFiles } from '../support/harness.js';
+import { differenceProject } from './difference-programs.js';
 import { poolProject } from './pool-programs.js';
 import { Project, readProgram } from './project.js';
 
@@ -18,8 +19,9 @@ async function run(program: string, env: NodeJS.ProcessEnv = getEnv()): Promise<
 
 beforeAll(async () => {
   await project.install();
-  await writeFiles(project.folder, poolProject);
+  await writeFiles(project.folder, { ...poolProject, ...differenceProject });
   project.link('@opentelemetry', '@types/node', 'fast-check', 'piscina');
+  project.link('@nestjs', 'nestjs-cls', 'reflect-metadata', 'rxjs', 'zod');
 });
 
 describe('the installed TypeScript client', () => {
@@ -136,5 +138,32 @@ describe('the installed TypeScript client', () => {
 
   it('runs each call in the trace of its own caller', async () => {
     expect((await run('traces.js')).value).toEqual([true, true, true]);
+  });
+});
+
+describe('a worker that would differ from its caller', () => {
+  const naming = (text: string): unknown => expect.stringContaining(text);
+
+  it('runs no timer, and fails for an event, a variable in a schema or a tenant', async () => {
+    expect((await run('shop-application.js', { ...getEnv(), DRY_RUN: 'true' })).value).toEqual({
+      timers: [1, 0],
+      event: naming('lacks its listener Mailer.confirm'),
+      refund: naming("env: ['DRY_RUN']"),
+      tenant: [naming('registerContext('), naming('registerContext(')],
+    });
+  });
+
+  it('retries a job only with the modules that its finished items had', async () => {
+    const refusal = naming('the module rate.js has changed');
+    expect((await run('retry-edited.js')).value).toEqual({ refusal, results: [19, 19] });
+  });
+
+  it("gets the variables of the application with env: 'all', and its logs hide only the secrets", async () => {
+    const variables = { PM2_HOME: '/pm2', STAGE: 'production', DB_PASSWORD: 'swordfish' };
+    const { stdout, value } = await run('show-variables.js', { ...getEnv(), ...variables });
+    const values = [null, 'production', 'swordfish'];
+    const logs = ['shown ***', 'shown production', 'shown undefined'];
+    expect(value).toEqual({ named: [null, naming("env: ['STAGE']")], all: { values, logs }, workspace: values });
+    expect(stdout.match(/^shown .*/gm)?.sort()).toEqual(logs);
   });
 });

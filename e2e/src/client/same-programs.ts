@@ -112,7 +112,7 @@ export class Orders {
 }
 Dependencies(ConfigService, ClsService)(Orders);
 export class OrdersModule {}
-const config = ConfigModule.forRoot({ ignoreEnvFile: true, validate: (all) => ({ MAIL_FROM: 'of the schema', ...all }) });
+const config = ConfigModule.forRoot({ ignoreEnvFile: true, validate: (all) => ({ ...all }) });
 Module({ imports: [config, ClsModule.forRoot({ global: true })], providers: [Orders], exports: [Orders] })(OrdersModule);`;
 
 const main = `

@@ -34,6 +34,8 @@ export interface Launch {
   readonly key?: string | undefined;
   /** The ended workspace job of an equal launch. The new job runs its failed items, with the same files and variables. */
   readonly retryOf?: string;
+  /** Set with `retryOf`. With these facts, `das` finds out whether the code has changed. */
+  readonly continues?: { readonly job: string; readonly workspace: string; readonly hasResults: boolean };
   /** True if the caller shows the output of the job itself. */
   readonly isQuiet?: boolean;
 }
@@ -115,8 +117,8 @@ export function describeCode({ code, options }: Pick<Launch, 'code' | 'options'>
 export function toSandboxSubmission({ code, options: { sandbox, include, ...options }, lines }: Launch): object {
   if (isUrl(code) || isGenerated(code))
     throw new TypeError('only Node.js can send a module; pass a function or a text');
-  if (sandbox === false || include !== undefined || Array.isArray(options.env))
-    throw new TypeError('`sandbox: false`, `include` and a list of names in `env` need Node.js');
+  if (sandbox === false || include !== undefined || Array.isArray(options.env) || typeof options.env === 'string')
+    throw new TypeError('`sandbox: false`, `include` and an `env` without values need Node.js');
   const own = describeSurroundings(toSurroundingVariables(new Intl.DateTimeFormat().resolvedOptions()));
   return createSubmission({ ...own, ...options }, code, lines);
 }

@@ -24,7 +24,7 @@ describe('a call without retries', () => {
     const context = { poolSession: { retries: 0 } };
     const map = createMap(
       { attempt: 1, context, startUp: (load) => load(), put: jest.fn(), object: jest.fn() },
-      { withheld: [], folder: '/', restoresContext: true },
+      { folder: '/' },
       async () => toTarget({ send: () => Promise.reject(thrown) }),
     );
     return map({ name: 'send', ...inlineValue(encodeValue([], 'arguments')) });

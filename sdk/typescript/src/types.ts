@@ -81,11 +81,12 @@ export interface PlaceOptions {
   /** Files and folders that other machines may read although they are private, such as `.env`. A sandbox gets a copy of them. */
   readonly include?: readonly string[] | undefined;
   /**
-   * The only environment variables that the workers get, apart from basic ones such as `PATH`. Pass their names, or an object with values.
+   * The only environment variables that the workers get, apart from basic ones such as `PATH`. Pass their names, an object with values,
+   * or `'all'` for all variables of this program except those of its machine.
    * Without this option, a sandbox gets none. Other workers get all, and another machine takes part only after a decision on each one.
-   * The code of a pool fails if it reads another variable of this program. The value undefined withholds one on purpose.
+   * A pool fails if its code or a package reads another variable of this program. The value undefined withholds one on purpose.
    */
-  readonly env?: readonly string[] | Readonly<Record<string, string | undefined>> | undefined;
+  readonly env?: 'all' | readonly string[] | Readonly<Record<string, string | undefined>> | undefined;
 }
 
 /** The limits that all calls and jobs of one tenant share. */

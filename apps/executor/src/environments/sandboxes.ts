@@ -1,18 +1,11 @@
 import process from 'node:process';
-import {
-  type JobSpec,
-  canHaveEffects,
-  confinesWorkers,
-  findNodeLocale,
-  hasTrait,
-  surroundingVariables,
-} from '@das/contracts';
+import { type JobSpec, canHaveEffects, confinesWorkers, findNodeLocale, hasTrait } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import { NODE_ID } from '@das/platform';
 import { createThreadEnvironment } from '@das/sandbox';
 import { Inject, Injectable } from '@nestjs/common';
 import { JobLogsService } from '../output/job-logs.service.js';
-import { type WorkerSetup, nameMaskedVariables } from '@das/environments';
+import { type WorkerSetup, listMaskedNames, nameMaskedVariables } from '@das/environments';
 import { VariablesService } from '../workers/variables.service.js';
 import { WorkersService } from '../workers/workers.service.js';
 import { Surroundings } from './surroundings.js';
@@ -48,8 +41,7 @@ export class Sandboxes {
     if (sandbox.lacksProc) await this.logs.note(spec.job, 'proc', `on ${this.node}, ${sandboxWarning}`);
     const { env: explicit = {}, mask } = this.variables.open(spec);
     const env = { ...(await this.#surroundings.fit(spec, explicit)), ...explicit };
-    const secrets = Object.keys(explicit).filter((name) => !surroundingVariables.includes(name));
-    const masked = spec.command === undefined && nameMaskedVariables(secrets);
+    const masked = spec.command === undefined && nameMaskedVariables(listMaskedNames(explicit));
     // Node.js reads its locale only at its start.
     const LANG = hasTrait(spec.language, 'runsInNode') ? findNodeLocale(env) : undefined;
     const startVariables = LANG === undefined ? undefined : { LANG };

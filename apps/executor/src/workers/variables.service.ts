@@ -1,5 +1,5 @@
-import { type JobSpec, type Variables, annotateOption, surroundingVariables } from '@das/contracts';
-import { SecretMask, noMask } from '@das/environments';
+import { type JobSpec, type Variables, annotateOption } from '@das/contracts';
+import { SecretMask, listMaskedNames, noMask } from '@das/environments';
 import { CommonSettings, ENVIRONMENT, type Env, type SecretBox, StartError, loadSecretBox } from '@das/platform';
 import { NodeIncompatibleError } from '@das/workers';
 import { Inject, Injectable } from '@nestjs/common';
@@ -49,7 +49,7 @@ export class VariablesService {
       ).annotate([annotateOption('env')]);
     const env = { ...this.#ofNode, ...(JSON.parse(text) as Variables) };
     if (Object.keys(env).length === 0) return { mask: noMask };
-    const secrets = Object.entries(env).flatMap(([name, value]) => (surroundingVariables.includes(name) ? [] : value));
+    const secrets = listMaskedNames(env).map((name) => env[name]!);
     return { env, mask: secrets.length === 0 ? noMask : new SecretMask(secrets) };
   }
 }

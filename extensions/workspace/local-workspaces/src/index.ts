@@ -3,6 +3,7 @@ export { selectAccounts } from './core/accounts.js';
 export { listCommandWords, splitShellWords } from './core/command-words.js';
 export { type Continuation, type Difference, compareEnvironments } from './core/environment/environment.js';
 export { isBasicVariable } from './core/environment/basic-variables.js';
+export { isDebuggingVariable, isMachineVariable } from './core/environment/machine-variables.js';
 export { isNotedVariable, isSessionVariable } from './core/environment/session-variables.js';
 export {
   type PrivateVariables,
@@ -96,3 +97,4 @@ export {
 export { readRecordedItems, takeOverJournals } from './finished-work.js';
 export { createReplayFault, decodeResults, encodeResults } from './recorded-results.js';
 export { type EarlierFacts, decideSearch, hasBegun, hasLeftovers, isConflictingJob } from './core/series-jobs.js';
+export { hashModule, listEditedModules } from './machine/module-digests.js';

@@ -33,7 +33,12 @@ export {
 export { isNestedDeeper } from './json-depth.js';
 export { tryRepeatedly } from './tries.js';
 export { isSimilar } from './similar.js';
-export { listSecretSpellings, maskedNamesVariable, secretPieceChars } from './secret-spellings.js';
+export {
+  listSecretSpellings,
+  maskedNamesVariable,
+  secretPieceChars,
+  unmaskedNamesVariable,
+} from './secret-spellings.js';
 export { containsToken, isHiddenEntry, isSecretName, isSecretSetting, secretBackupMark } from './private-settings.js';
 export { type TransitionTable, isTerminal, move } from './transitions.js';
 export {

@@ -3,6 +3,9 @@ import { tryOr } from './errors.js';
 /** The variable that lists the masked variables of a worker. The names are separated by spaces. */
 export const maskedNamesVariable = 'DAS_MASKED_VARIABLES';
 
+/** Among the variables of a job, this one lists those whose values are no secrets. The names are separated by spaces. */
+export const unmaskedNamesVariable = 'DAS_UNMASKED_VARIABLES';
+
 /** Shorter values are not hidden. Otherwise a variable like DEBUG=1 would make the log unreadable. */
 const secretCharsMin = 6;
 

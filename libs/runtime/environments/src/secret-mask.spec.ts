@@ -1,4 +1,4 @@
-import { SecretMask } from './secret-mask.js';
+import { SecretMask, listMaskedNames } from './secret-mask.js';
 
 const key = 'sk-0123456789/abcdef"ghij';
 
@@ -19,6 +19,12 @@ describe('the mask of secrets', () => {
           '1 *** "***" ?k=***\n***\n***\n***',
         );
       }
+  });
+
+  it('omits the variables that the job itself lists as no secrets', () => {
+    const variables = { STAGE: 'production', KEY: key, TZ: 'Europe/Rome', DAS_UNMASKED_VARIABLES: 'STAGE' };
+    expect(listMaskedNames(variables)).toEqual(['KEY']);
+    expect(listMaskedNames(variables, ['STAGE'])).toEqual(['STAGE']);
   });
 
   it('holds back no complete line', () => expect(mask.createStream().add('sk-\nsk-')).toBe('sk-\n'));

@@ -1,5 +1,12 @@
-import type { Failure, Variables } from '@das/contracts';
-import { listSecretSpellings, maskedNamesVariable, secretPieceChars } from '@das/kernel';
+import { type Failure, type Variables, surroundingVariables } from '@das/contracts';
+import { listSecretSpellings, maskedNamesVariable, secretPieceChars, unmaskedNamesVariable } from '@das/kernel';
+
+/** Returns the variables to mask, among those that a job names. An inherited list of exceptions belongs to another job, so it does not count. */
+export function listMaskedNames(variables: Variables, names: readonly string[] = Object.keys(variables)): string[] {
+  const listed = names.includes(unmaskedNamesVariable) ? variables[unmaskedNamesVariable] : undefined;
+  const unmasked = new Set([...surroundingVariables, unmaskedNamesVariable, ...(listed?.split(' ') ?? [])]);
+  return names.filter((name) => !unmasked.has(name));
+}
 
 /** Returns the variable that lets the script of a pool mask the same values in the errors that it returns as results (ADR 29). */
 export const nameMaskedVariables = (names: readonly string[]): Variables =>

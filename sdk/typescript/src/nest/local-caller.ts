@@ -15,6 +15,7 @@ import { readTraceHeaders, runInTrace } from '../pool/tracing.js';
 import { type EncodedValue, decodeThrown, decodeValue, encodeThrown, encodeValue } from '../pool/values.js';
 import { explainPauses, readPause } from '../retry.js';
 import type { PoolCallOptions, PoolOptions } from '../types.js';
+import { describeBackground, guardBackground } from './background.js';
 import type { LocalConnection } from './local/local-connection.js';
 import type { Limit } from './local/local-quotas.js';
 import { describeFailure } from './local/local-replies.js';
@@ -54,7 +55,10 @@ export class LocalCaller implements Caller {
   ): Promise<LocalCaller> {
     const quotas = new PoolQuotas(identity, options);
     const worker = new LocalWorker(options);
-    const start = () => core.NestFactory.createApplicationContext(module, { abortOnError: false });
+    const root = guardBackground(module, core.ModulesContainer, describeBackground(application), (message) =>
+      worker.differences.create(message),
+    );
+    const start = () => core.NestFactory.createApplicationContext(root, { abortOnError: false });
     const context = await worker
       .run(() => startingModule.run(module.name, () => inheritOverrides(application, guardIfConfigService, start)))
       .catch((thrown: unknown) => {

@@ -5,6 +5,7 @@ import { findModuleFile } from '../node/module-file.js';
 import type { OpenPool } from '../pool/caller.js';
 import { Pool } from '../pool/pool.js';
 import type { PoolOptions } from '../types.js';
+import { describeBackground } from './background.js';
 import { Jobs, getJobsToken } from './jobs.js';
 import { LocalCaller, startingModule } from './local-caller.js';
 import { LocalConnection } from './local/local-connection.js';
@@ -118,7 +119,10 @@ async function openPool(
         'Move DasModule.registerPool to the module that injects the remote providers',
     );
   if (das === undefined) throw new Error('DasModule.registerPool needs DasModule.forRoot() in the root module');
-  const source = { file: findModuleFile(file), nestModule: module.name };
+  const source = {
+    file: findModuleFile(file),
+    nestModule: { name: module.name, background: describeBackground(application) },
+  };
   const connection = Das.getConnection(das);
   const open =
     connection instanceof LocalConnection

@@ -5,10 +5,17 @@ import type { INestApplicationContext, LoggerService, Type } from '@nestjs/commo
 import type { Guards } from '../pool/guards/guard-worker.js';
 import { type ConfigPackage, guardConfigService } from '../pool/guards/variables.js';
 import type { Exports, Target } from '../pool/targets.js';
+import { type Background, guardBackground } from './background.js';
 import { type NestPackages, ProviderHost } from './provider-host.js';
 
 /** In a worker, this global property has the name of the module that it runs. */
 export const workerModuleKey = Symbol.for('das-node.pool.nest-module');
+
+/** The module that a worker starts, and what the application that calls it runs in the background. */
+interface NestModule {
+  readonly name: string;
+  readonly background: Background;
+}
 
 /** With more levels, each worker would repeat the messages about its start in the log of the application. */
 const startLevels = ['fatal', 'warn'] as const;
@@ -20,8 +27,8 @@ const startLevels = ['fatal', 'warn'] as const;
 export async function loadProviders(
   das: { importModule(path: string): Promise<Exports> },
   file: string,
-  moduleName: string,
-  { checkVariable }: Guards,
+  { name: moduleName, background }: NestModule,
+  { checkVariable, differences }: Guards,
 ): Promise<Target> {
   Reflect.set(globalThis, workerModuleKey, moduleName);
   const importPackage = (name: string): Promise<unknown> => das.importModule(createRequire(file).resolve(name));
@@ -33,7 +40,8 @@ export async function loadProviders(
   if (checkVariable !== undefined && tryOr(() => createRequire(file).resolve('@nestjs/config'), '') !== '')
     guardConfigService((await importPackage('@nestjs/config')) as ConfigPackage, checkVariable);
   const module = findModule(await das.importModule(file), moduleName, file);
-  const context = await nest.core.NestFactory.createApplicationContext(module, {
+  const root = guardBackground(module, nest.core.ModulesContainer, background, (text) => differences.create(text));
+  const context = await nest.core.NestFactory.createApplicationContext(root, {
     abortOnError: false,
     logger: [...startLevels],
     bufferLogs: true,

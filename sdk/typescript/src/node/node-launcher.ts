@@ -9,7 +9,8 @@ import type { ConnectOptions } from '../types.js';
 import { watchJob } from './job-watcher.js';
 import { SandboxJobs } from './sandbox-jobs.js';
 import { findParentJob } from './parent-job.js';
-import { type ProcessContext, selectVariables } from './process-context.js';
+import type { ProcessContext } from './process-context.js';
+import { selectVariables } from './sent-variables.js';
 import { type Warn, Warnings } from './warnings.js';
 import { type JobDefaults, type KnownCluster, type Submit, WorkspaceJobs } from './workspace-jobs.js';
 

@@ -12,7 +12,8 @@ import { type PoolSource, createWorkerScript } from '../pool/worker-script.js';
 import type { PoolOptions } from '../types.js';
 import { findModuleFile } from './module-file.js';
 import type { NodeLauncher } from './node-launcher.js';
-import { readProcessContext, selectVariables } from './process-context.js';
+import { readProcessContext } from './process-context.js';
+import { selectVariables } from './sent-variables.js';
 
 type PoolLaunch = Pick<Launch, 'code' | 'options'>;
 
@@ -42,7 +43,7 @@ export class OpenPools {
     const pool = new Dispatcher(
       this.connection,
       startSession,
-      { ...options, name: common.options.name },
+      { ...options, name: common.options.name, hasModule: 'file' in source },
       this.launcher.warn,
     );
     if (this.#all.size === 0) process.on('beforeExit', this.#endSessions);
@@ -57,7 +58,7 @@ export class OpenPools {
       };
       return this.launcher.launch(job, processContext, signal);
     };
-    const submitter = new PoolJobs(this.connection, launchJob, identity);
+    const submitter = new PoolJobs(this.connection, launchJob, identity, 'file' in source);
     // A submission that has begun can still need the packed code.
     void pool.closed.then(() => submitter.close()).then(() => this.launcher.forget(common.code));
     return { caller: pool, submitter };
@@ -83,7 +84,7 @@ export class OpenPools {
 /** A deployment can move the application to another folder. A function has nothing but its text, because many have the same name. */
 function identifySource(source: PoolSource, folder: string): string {
   if ('function' in source) return createHash('sha256').update(String(source.function)).digest('hex');
-  return source.nestModule ?? relative(folder, source.file);
+  return source.nestModule?.name ?? relative(folder, source.file);
 }
 
 /** Returns what the sessions and the jobs of a pool have in common. It includes all of the worker key, so they can share their workers. */

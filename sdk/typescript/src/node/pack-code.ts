@@ -14,7 +14,8 @@ import { functionFile, toSubmittedCode } from '../code.js';
 import { type GeneratedScript, type Launch, isGenerated, isUrl } from '../launcher.js';
 import type { PlaceOptions, Script } from '../types.js';
 import { findModuleFile } from './module-file.js';
-import { type ProcessContext, listOmitted, resolveIncludes } from './process-context.js';
+import { type ProcessContext, resolveIncludes } from './process-context.js';
+import { listWithheld } from './sent-variables.js';
 import type { Warn } from './warnings.js';
 
 /** The context in which code is packed. */
@@ -57,7 +58,7 @@ export async function packCode(
   const fields = { language: 'javascript', filename: functionFile };
   const hasFiles = graph.modules.length + graph.packages.length + included.length > 0;
   const sandbox = { hasFiles, leftOut: leftOut.map((pattern) => relative(folder, pattern)) };
-  const gaps = { withheld: isGenerated(given) ? listOmitted(options, processContext) : [], sandbox };
+  const gaps = { ...(isGenerated(given) && listWithheld(options, processContext)), sandbox };
   if (typeof code !== 'string' && !hasFiles) return { fields: { ...fields, text: code.createText('', gaps) } };
   const placed = placeModules(graph, folder, included);
   const named = [folder, ...(module === undefined ? [] : [module]), ...paths];

@@ -1,10 +1,6 @@
-import { readFileSync } from 'node:fs';
-import { basename, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import { describeSurroundings, toSurroundingVariables } from '@das/contracts';
-import { tryOr } from '@das/kernel';
-import { isBasicVariable, isSessionVariable } from '@das/local-workspaces';
 import { SystemClock, readEnvironment, readTimeZone } from '@das/platform/basics';
-import { isEnvironmentName } from '@das/sent-files';
 import type { PlaceOptions } from '../types.js';
 import type { Env } from './discovery.js';
 
@@ -31,43 +27,13 @@ export const resolveIncludes = ({ include = [] }: PlaceOptions, { folder, variab
     ),
   );
 
-/** Returns the values for the option `env`, and the names in its list that have no value. */
-export function selectVariables(
-  env: PlaceOptions['env'] = [],
-  { variables }: ProcessContext,
-): { readonly values: Record<string, string>; readonly missing: readonly string[] } {
-  const entries = Array.isArray(env)
-    ? env.map((name: string) => [name, variables[name]] as const)
-    : Object.entries(env);
-  return {
-    values: Object.fromEntries(entries.filter((entry): entry is [string, string] => entry[1] !== undefined)),
-    missing: Array.isArray(env) ? entries.filter(([, value]) => value === undefined).map(([name]) => name) : [],
-  };
-}
-
-/** Returns whether the option `env` has a name with the value undefined, which withholds that variable on purpose. */
-const isRefused = (env: PlaceOptions['env'], name: string): boolean =>
-  env !== undefined && !Array.isArray(env) && Object.hasOwn(env, name) && Reflect.get(env, name) === undefined;
-
-/** Returns whether a worker lacks a variable of this program only because the option `env` omits it. */
-export function isOmitted(name: string, env: PlaceOptions['env'] = []): boolean {
-  const isNamed = Array.isArray(env) ? env.includes(name) : Object.hasOwn(env, name);
-  return !isNamed && !isBasicVariable(name) && !isSessionVariable(name) && !/^(_|(OLD)?PWD|SHLVL)$/.test(name);
-}
-
-/** Returns the sorted names of such variables, without those that the worker can read from an included environment file. */
-export function listOmitted(options: PlaceOptions, processContext: ProcessContext): string[] {
-  const files = resolveIncludes(options, processContext).filter((path) => isEnvironmentName(basename(path)));
-  const texts = files.map((path) => tryOr(() => readFileSync(path, 'utf8'), '')).join('\n');
-  const inFiles = new Set([...texts.matchAll(/^[ \t]*(?:export )?(\w+) ?[=:]/gm)].map(([, name]) => name));
-  return Object.keys(processContext.variables)
-    .filter((name) => isOmitted(name, options.env) && !inFiles.has(name))
-    .sort();
-}
-
 let ofRuntime: Intl.ResolvedDateTimeFormatOptions | undefined;
 /** The first call loads data for some 20 ms. */
 const askRuntime = () => (ofRuntime ??= new Intl.DateTimeFormat().resolvedOptions());
+
+/** Returns whether the option `env` has a name with the value undefined, which withholds that variable on purpose. */
+const isRefused = (env: PlaceOptions['env'], name: string): boolean =>
+  typeof env === 'object' && !Array.isArray(env) && Object.hasOwn(env, name) && Reflect.get(env, name) === undefined;
 
 /** Returns the field `surroundings` of a sandbox job. */
 export function readSurroundings({ env }: PlaceOptions, { variables }: ProcessContext): object {

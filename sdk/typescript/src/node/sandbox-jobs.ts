@@ -5,7 +5,8 @@ import type { Connection } from '../connection.js';
 import { type GeneratedScript, type Launch, isGenerated, isText } from '../launcher.js';
 import { assembleSubmission, createSubmission } from '../submission.js';
 import { type Packing, packCode } from './pack-code.js';
-import { type ProcessContext, readSurroundings, selectVariables } from './process-context.js';
+import { type ProcessContext, readSurroundings } from './process-context.js';
+import { selectVariables } from './sent-variables.js';
 import { SandboxCode } from './sandbox-code.js';
 
 /** Submits the sandbox jobs of one client, and keeps the code of its pools. */

@@ -9,7 +9,8 @@ import { functionFile, toSubmittedCode } from '../code.js';
 import { WorkspaceError } from '../errors.js';
 import { type Launch, isGenerated, isUrl } from '../launcher.js';
 import { findModuleFile } from './module-file.js';
-import { type ProcessContext, listOmitted } from './process-context.js';
+import type { ProcessContext } from './process-context.js';
+import { listWithheld } from './sent-variables.js';
 
 interface WorkspaceCode {
   /** The field `code` of the submission. */
@@ -31,9 +32,9 @@ export async function describeWorkspaceCode(
   }
   if (typeof code === 'object' && !isGenerated(code) && code.files !== undefined)
     throw new TypeError('`files` needs a sandbox; without one, the script reads the files of the current folder');
-  const withheld = isGenerated(code) && options.env !== undefined ? listOmitted(options, processContext) : [];
+  const gaps = isGenerated(code) && options.env !== undefined ? listWithheld(options, processContext) : {};
   const submitted = isGenerated(code)
-    ? { language: 'javascript', filename: functionFile, text: code.createText(code.module?.file ?? '', { withheld }) }
+    ? { language: 'javascript', filename: functionFile, text: code.createText(code.module?.file ?? '', gaps) }
     : toSubmittedCode(code);
   return hasTrait(submitted.language, 'runsCommand')
     ? describeCommand(submitted)

@@ -9,7 +9,8 @@ import { type Grant, type Launch, type StartedJob, describeCode, toStartedJob } 
 import { assembleSubmission } from '../submission.js';
 import type { Env } from './discovery.js';
 import { ManifestWriter } from './manifest-writer.js';
-import { type ProcessContext, resolveIncludes, selectVariables } from './process-context.js';
+import { type ProcessContext, resolveIncludes } from './process-context.js';
+import { selectVariables } from './sent-variables.js';
 import { readBatches } from './spool.js';
 import { describeWorkspaceCode } from './workspace-code.js';
 import type { Warn } from './warnings.js';
@@ -55,7 +56,8 @@ export class WorkspaceJobs {
       database,
       user,
     };
-    const request = { fields, isSession: launch.lifetime === 'session', program: describeProgram(launch) };
+    const { lifetime, continues } = launch;
+    const request = { fields, continues, isSession: lifetime === 'session', program: describeProgram(launch) };
     const { key = '', version = '0', staysLocal, note } = await writer.ask({ action: 'create', ...request });
     if (note !== undefined) this.warn(note);
     const headers = { [workspaceKeyHeader]: key };

@@ -40,6 +40,38 @@ export function registerContext<Value>(name: string, hook: ContextHook<Value>): 
   getHooks().set(name, hook as ContextHook<unknown>);
 }
 
+/** nestjs-cls keeps its `AsyncLocalStorage` in this global property. */
+const clsKey = Symbol.for('nestjs-cls:AsyncLocalStorage');
+/** nestjs-cls adds these entries to each store by itself. */
+const clsOwnKeys = new Set<unknown>(['ID', 'REQ', 'RES', 'CTX'].map((name) => Symbol.for(`nestjs-cls:CLS_${name}`)));
+
+/**
+ * Returns the result of `capture`, which must call all hooks.
+ * @throws TypeError if the caller has values in nestjs-cls, and no hook looks at them. A worker would read them as undefined.
+ */
+export function requireClsHook<T>(capture: () => T): T {
+  const storage = Reflect.get(globalThis, clsKey) as { getStore(): object | undefined } | undefined;
+  const keys = Reflect.ownKeys(storage?.getStore() ?? {}).filter((key) => !clsOwnKeys.has(key));
+  if (storage === undefined || keys.length === 0) return capture();
+  const getStore = storage.getStore.bind(storage);
+  let isRead = false;
+  storage.getStore = () => {
+    isRead = true;
+    return getStore();
+  };
+  try {
+    const captured = capture();
+    if (isRead) return captured;
+  } finally {
+    Reflect.deleteProperty(storage, 'getStore');
+  }
+  const example = keys.find((key) => typeof key === 'string') ?? 'tenant';
+  throw new TypeError(
+    `the caller has ${keys.map(String).join(', ')} in nestjs-cls, but a worker would read undefined. In a file that the module of the pool imports too, call ` +
+      `registerContext('cls', { capture: () => ({ ${example}: cls.get('${example}') }), restore: (store, run) => cls.runWith(store, run) }), where cls is ClsServiceManager.getClsService()`,
+  );
+}
+
 /** Returns a copy of the current values, or undefined if there are none. `toJson` returns undefined for a value that it refuses. */
 export function captureValues(toJson: (value: unknown) => string | undefined): CapturedContext | undefined {
   let captured: CapturedContext | undefined;
@@ -49,7 +81,7 @@ export function captureValues(toJson: (value: unknown) => string | undefined): C
     const json = toJson(value);
     if (json === undefined)
       throw new TypeError(
-        `the context ${name} cannot be sent: capture must return plain JSON of at most 4 KiB, without undefined in it. Return only IDs, such as that of the tenant`,
+        `the context ${name} cannot be sent: capture must return plain JSON of at most 4 KiB. Return only IDs, such as that of the tenant`,
       );
     (captured ??= {})[name] = JSON.parse(json);
   }

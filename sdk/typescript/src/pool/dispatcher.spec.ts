@@ -26,7 +26,7 @@ const workerApi: WorkerApi = {
   put: jest.fn(),
   object: jest.fn(),
 };
-const facts = { withheld: [], folder: '/', restoresContext: true };
+const facts = { folder: '/' };
 const runItem = createMap(workerApi, facts, async () => toTarget(functions));
 
 /** An open job, whose items run only when the test calls `run`. */
@@ -111,7 +111,7 @@ function setUp(options: PoolOptions = {}) {
   );
   const open = {
     caller: new Dispatcher(cluster, startJob, options),
-    submitter: new PoolJobs(cluster, jest.fn(), 'pool'),
+    submitter: new PoolJobs(cluster, jest.fn(), 'pool', true),
   };
   // The declarations of the package omit this internal constructor.
   return { cluster, startJob, pool: Reflect.construct(Pool, [open]) as Pool<typeof functions> };

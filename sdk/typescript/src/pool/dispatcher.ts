@@ -49,7 +49,7 @@ export class Dispatcher implements Caller {
   constructor(
     private readonly connection: Connection,
     private readonly startJob: (signal: AbortSignal, tenant: string | undefined) => Promise<StartedJob>,
-    private readonly options: PoolOptions,
+    private readonly options: PoolOptions & { readonly hasModule?: boolean },
     private readonly warn: (message: string) => void = connection.note,
   ) {
     this.#pauses = new LoadPauses(connection.clock, () => this.#wakeQueues());
@@ -130,7 +130,7 @@ export class Dispatcher implements Caller {
     const { maxQueue = defaultMaxQueue } = this.options;
     if (this.#unsettled.size >= maxQueue) throw new QueueFullError(`${maxQueue} calls (the option maxQueue)`);
     if (this.#bytes >= queueBytesMax) throw new QueueFullError('calls with 1 GiB of arguments');
-    const context = name === startCallName ? undefined : captureContext();
+    const context = name === startCallName ? undefined : captureContext(this.options.hasModule);
     const call = new Call(name, args, (settled) => this.#forget(settled), context);
     const queue = tenant === undefined ? this.#main : (this.#ofTenants.get(tenant) ?? this.#openQueue(tenant));
     this.#unsettled.set(call, queue);

@@ -30,7 +30,7 @@ const das: WorkerApi = {
   put,
   object: jest.fn(),
 };
-const facts = { withheld: [], folder: '/', restoresContext: true };
+const facts = { folder: '/' };
 const echo = createMap(das, facts, async () => toTarget({ echo: (value: unknown) => value }));
 
 /** Sends a value to a worker and back, each time as JSON. */

@@ -37,6 +37,7 @@ export class PoolJobs implements Submitter {
     private readonly launch: LaunchJob,
     /** Tells the functions of this pool from those of other pools with the same names, also after a deployment. */
     private readonly identity: string,
+    private readonly hasModule: boolean,
   ) {}
 
   async submit(
@@ -63,7 +64,7 @@ export class PoolJobs implements Submitter {
     signal: AbortSignal,
   ): Promise<Job> {
     const { connection } = this;
-    const callerContext = captureContext();
+    const callerContext = captureContext(this.hasModule);
     const objects = new Set<string>();
     const store = (bytes: Uint8Array): Promise<string> => storeObject(connection, bytes, signal);
     const lines = await connection.keepLines(storeItems(convertItems(items, encodeItem, signal), store, objects));

@@ -43,8 +43,6 @@ export interface WorkerApi {
 export interface ScriptFacts extends WorkerGaps {
   /** The folder of the script. */
   readonly folder: string;
-  /** False for a function, which has no place to register a hook. */
-  readonly restoresContext: boolean;
 }
 
 /** Returns the function `map` of the script. `load` runs once, before the first item. */
@@ -59,8 +57,7 @@ export function createMap(
   const secrets = selectSecrets(readEnvironment());
   // A session outlives a failed load, because its later calls get a new worker. A job would start one worker for each item.
   const loading = das.startUp(() => differences.watch(() => load(guards)), { isFatal: 'poolJob' in das.context });
-  const runCode: RunCode = (context, run) =>
-    differences.watch(() => restoreContext(facts.restoresContext ? context : undefined, run));
+  const runCode: RunCode = (context, run) => differences.watch(() => restoreContext(context, run));
   const runner = new ItemRunner(das, loading, secrets, runCode);
   return (item) => {
     const { context } = das;

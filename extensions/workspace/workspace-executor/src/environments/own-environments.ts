@@ -1,4 +1,4 @@
-import { type JobSpec, type ProcessLimits, type Variables, hasTrait, surroundingVariables } from '@das/contracts';
+import { type JobSpec, type ProcessLimits, type Variables, hasTrait } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import type { Env } from '@das/platform';
 import { hasTimeZone, readTimeZone, selectWorkerOptions } from '@das/platform/basics';
@@ -10,7 +10,7 @@ import {
   listLowerLimits,
   readProcessSettings,
 } from '@das/local-workspaces';
-import { type ExecutorHost, SecretMask, nameMaskedVariables, noMask } from '@das/environments';
+import { type ExecutorHost, SecretMask, listMaskedNames, nameMaskedVariables, noMask } from '@das/environments';
 import { createRefusal } from './manifest-checker.js';
 import type { WorkspaceSetup } from './workspace-setup.js';
 
@@ -58,7 +58,7 @@ export async function createOwnEnvironment(
   settings: OwnSettings,
 ): Promise<WorkspaceSetup> {
   const { folder, codeFolder, codeAt, modulePath, umask, interpreter: path } = settings;
-  const masked = settings.secrets.filter((name) => !surroundingVariables.includes(name));
+  const masked = listMaskedNames(settings.variables, settings.secrets);
   // A job that an item submits names these two, so that the item lends its slot.
   const variables: Record<string, string> = {
     ...createVariables(settings, spec.options.cpus),

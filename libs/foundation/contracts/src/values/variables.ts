@@ -3,11 +3,11 @@ import { z } from 'zod';
 /** Limits of the variables of a job. Every assignment contains them. */
 export const variableLimits = { count: 200, nameChars: 200, bytes: 32 * 1024 } as const;
 
-/** Name of an environment variable that a user passes to scripts. The node sets the excluded names itself. */
+/** Name of an environment variable that a user passes to scripts. The node sets the excluded names itself. A client sets `unmaskedNamesVariable`. */
 export const variableNameSchema = z
   .string()
   .max(variableLimits.nameChars)
-  .regex(/^(?!DAS_|TRACEPARENT$|CUDA_VISIBLE_DEVICES$|__proto__$)[A-Za-z_]\w*$/);
+  .regex(/^(?!DAS_(?!UNMASKED_VARIABLES$)|TRACEPARENT$|CUDA_VISIBLE_DEVICES$|__proto__$)[A-Za-z_]\w*$/);
 
 /** Describes the names that {@link variableNameSchema} accepts. Errors never show an invalid name, because it may be a misplaced value. */
 export const variableNameRule =

@@ -3,6 +3,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { writeFile } from 'node:fs/promises';
 import { Inject, Injectable, Module } from '@nestjs/common';
 import { Test, type TestingModuleBuilder } from '@nestjs/testing';
+import { z } from 'zod';
 import { registerContext } from '../../common.js';
 import { DasModule, type ProviderPoolOptions, type Remote, getRemoteToken } from '../../nest.js';
 
@@ -29,6 +30,8 @@ class Orders {
   readContext = () => [tenants.getStore(), users.getStore()];
   enter = () => users.enterWith('left behind');
   read = (name: string) => process.env[name];
+  parse = (name: string) => z.object({ [name]: z.string().default('default') }).parse(process.env)[name];
+  copy = (name: string) => ({ ...process.env })[name];
   save = (path: string) => writeFile(path, '');
 
   readOrGuess(name: string): string | undefined {
@@ -44,7 +47,7 @@ class Orders {
 class OrdersModule {}
 
 const closers: Array<() => Promise<void>> = [];
-beforeAll(() => void Object.assign(process.env, { SENDER: 'shop', REGION: 'north' }));
+beforeAll(() => void Object.assign(process.env, { SENDER: 'shop', REGION: 'north', PM2_HOME: '/pm2' }));
 afterEach(() => Promise.all(closers.splice(0).map((close) => close())));
 
 async function start(options: ProviderPoolOptions = {}, override = (builder: TestingModuleBuilder) => builder) {
@@ -84,6 +87,15 @@ describe('a pool with local: true', () => {
     ]);
     expect(process.env['SENDER']).toBe('shop');
     expect(await (await start()).read('SENDER')).toBe('shop');
+  });
+
+  it('fails if a package reads an omitted variable, unless that describes the machine', async () => {
+    const orders = await start({ env: [] });
+    await expect(orders.parse('SENDER')).rejects.toThrow("env: ['SENDER']");
+    await expect(orders.parse('PM2_HOME')).resolves.toEqual(expect.any(String));
+    await expect(orders.copy('SENDER')).resolves.toBeUndefined();
+    await expect(orders.read('PM2_HOME')).rejects.toThrow("env: ['PM2_HOME']");
+    expect(await (await start({ env: 'all' })).parse('SENDER')).toBe('shop');
   });
 
   it('fails all further calls if its code has caught that error, because it may keep the default', async () => {

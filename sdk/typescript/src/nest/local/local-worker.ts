@@ -3,10 +3,12 @@ import { AsyncLocalStorage, AsyncResource } from 'node:async_hooks';
 import { constants } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { sep } from 'node:path';
-import { isOmitted, listOmitted, readProcessContext, selectVariables } from '../../node/process-context.js';
+import { isBasicVariable } from '@das/local-workspaces';
+import { readProcessContext } from '../../node/process-context.js';
+import { listWithheld, selectVariables } from '../../node/sent-variables.js';
 import { Differences } from '../../pool/guards/differences.js';
 import { guardFileFunction, isWithin, toPath } from '../../pool/guards/files.js';
-import { explainWithheld, guardConfigService, isReadByApplication } from '../../pool/guards/variables.js';
+import { explainWithheld, guardConfigService, isNeededByReader } from '../../pool/guards/variables.js';
 import type { PoolOptions } from '../../types.js';
 
 /** This file is loaded before any request, so the resource has the context of none. */
@@ -17,8 +19,9 @@ const sandboxed = new Set<LocalWorker>();
 let writeGuards: ReadonlyArray<() => void> = [];
 
 export class LocalWorker {
-  readonly #differences = new Differences();
+  readonly differences = new Differences();
   readonly #withheld: ReadonlySet<string>;
+  readonly #probed: readonly string[];
   /** The variables that the option `env` sets or withholds. */
   readonly #given: ReadonlyMap<string, string | undefined>;
   readonly #folder: string;
@@ -26,11 +29,14 @@ export class LocalWorker {
   constructor(private readonly options: PoolOptions) {
     const { env, sandbox } = options;
     const processContext = readProcessContext();
-    const named = Object.keys(processContext.variables).filter((name) => isOmitted(name) && !isOmitted(name, env));
+    const named =
+      typeof env === 'object' && !Array.isArray(env) ? Object.keys(env).filter((name) => !isBasicVariable(name)) : [];
     const { values } = selectVariables(env, processContext);
     this.#given = new Map([...named.map((name) => [name, undefined] as const), ...Object.entries(values)]);
     const isLimited = env !== undefined || sandbox === true;
-    this.#withheld = new Set(isLimited ? listOmitted(options, processContext) : []);
+    const { withheld, probed = [] } = isLimited ? listWithheld(options, processContext) : {};
+    this.#withheld = new Set(withheld);
+    this.#probed = probed;
     this.#folder = processContext.folder;
     if (isLimited) guardEnvironment();
     if (sandbox === true && sandboxed.add(this).size === 1) writeGuards = guardWrites();
@@ -43,19 +49,24 @@ export class LocalWorker {
 
   /** Calls `run` without the asynchronous context of its caller. */
   run<T>(run: () => T): Promise<Awaited<T>> {
-    const watch = () => running.run(this, () => this.#differences.watch(run));
+    const watch = () => running.run(this, () => this.differences.watch(run));
     // `enterWith` changes the current resource, so each call needs its own.
     return outside.runInAsyncScope(() => new AsyncResource('DAS_LOCAL_CALL').runInAsyncScope(watch));
   }
 
   /** @throws Fail if the option `env` omits the variable. */
   checkVariable(name: string): void {
-    if (this.#withheld.has(name)) throw this.#differences.create(explainWithheld(name));
+    if (this.#withheld.has(name)) throw this.differences.create(explainWithheld(name));
   }
 
-  /** `isOwn` returns whether the application reads the variable, and not a library. */
-  readVariable(name: string, value: unknown, isOwn: () => boolean): unknown {
-    if (this.#withheld.has(name) && isOwn()) this.checkVariable(name);
+  /** A copy of the environment must lack what a worker lacks, or its creation would count as a read of each variable. */
+  lacksVariable(name: string): boolean {
+    return this.#withheld.has(name) || (this.#given.has(name) && this.#given.get(name) === undefined);
+  }
+
+  /** `trap` is the function that the reader has called. */
+  readVariable(name: string, value: unknown, trap: (...args: never) => unknown): unknown {
+    if (this.#withheld.has(name) && isNeededByReader(trap, this.#probed.includes(name))) this.checkVariable(name);
     return this.#given.has(name) ? this.#given.get(name) : value;
   }
 
@@ -83,9 +94,7 @@ function guardEnvironment(): void {
   function read(trap: typeof get, target: object, name: string | symbol): unknown {
     const value: unknown = Reflect.get(target, name);
     const worker = running.getStore();
-    return worker && typeof name === 'string'
-      ? worker.readVariable(name, value, () => isReadByApplication(trap))
-      : value;
+    return worker && typeof name === 'string' ? worker.readVariable(name, value, trap) : value;
   }
   const get = (target: object, name: string | symbol): unknown => read(get, target, name);
   const has = (target: object, name: string | symbol): boolean => read(has, target, name) !== undefined;
@@ -93,6 +102,7 @@ function guardEnvironment(): void {
   process.env = new Proxy<NodeJS.ProcessEnv>(process.env, {
     get,
     has,
+    ownKeys: (target) => Object.keys(target).filter((name) => running.getStore()?.lacksVariable(name) !== true),
     set: (target, name, value) => Reflect.set(target, name, value),
   });
   guarded.add(process.env);

@@ -4,12 +4,10 @@ import { tryOr } from '@das/kernel';
 import { readEnvironment } from '@das/platform/basics';
 import { Differences } from './differences.js';
 import { guardListings } from './files.js';
-import { type CheckVariable, explainWithheld, guardVariables } from './variables.js';
+import { type CheckVariable, type WithheldVariables, explainWithheld, guardVariables } from './variables.js';
 
 /** What a worker lacks of its caller. The client writes it into the script of the pool. */
-export interface WorkerGaps {
-  /** The names of the caller's environment variables that the option `env` omits. */
-  readonly withheld: readonly string[];
+export interface WorkerGaps extends WithheldVariables {
   /** Set in a sandbox. `leftOut` has patterns for the modules of the project that were not sent. */
   readonly sandbox?: { readonly hasFiles: boolean; readonly leftOut: readonly string[] };
 }
@@ -21,7 +19,7 @@ export interface Guards {
 }
 
 /** Must be called before the user's code is loaded. In a sandbox, `folder` stands for the working directory of the caller. */
-export function guardWorker({ withheld, sandbox }: WorkerGaps, folder: string): Guards {
+export function guardWorker({ withheld = [], probed = [], sandbox }: WorkerGaps, folder: string): Guards {
   const differences = new Differences();
   // A node can give its own variables to all jobs.
   const present = readEnvironment();
@@ -29,7 +27,7 @@ export function guardWorker({ withheld, sandbox }: WorkerGaps, folder: string): 
   const checkVariable: CheckVariable = (name) => {
     if (names.has(name)) throw differences.create(explainWithheld(name));
   };
-  if (names.size > 0) guardVariables((name) => names.has(name), checkVariable);
+  if (names.size > 0) guardVariables(names, probed, checkVariable);
   if (sandbox !== undefined) {
     enterReadOnlyFolder(sandbox.hasFiles ? folder : undefined);
     for (const one of sandbox.leftOut.length === 0 ? [] : new Set([folder, process.cwd()]))

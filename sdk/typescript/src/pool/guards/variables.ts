@@ -1,14 +1,21 @@
 /* Lets code fail if it reads an environment variable that its caller has, but has not passed. It would continue with a default otherwise. */
 
+/** The variables of a caller that the option `env` omits. */
+export interface WithheldVariables {
+  readonly withheld?: readonly string[];
+  /** The names among them that packages read only to learn about the machine, or for debugging. */
+  readonly probed?: readonly string[];
+}
+
 /** Throws if the caller has withheld this variable by omission. */
 export type CheckVariable = (name: string) => void;
 
 export const explainWithheld = (name: string): string =>
-  `the code reads the environment variable ${name}, which the caller has, but the option env of the pool omits. ` +
-  `Add it, as in env: ['${name}']. To run without it, pass an object, as in env: { ${name}: undefined, OTHER: process.env.OTHER }`;
+  `the code or one of its packages reads the environment variable ${name}, which the caller has, but the option env of the pool omits. ` +
+  `Add it, as in env: ['${name}'], or pass env: 'all'. To run without it, pass an object, as in env: { ${name}: undefined, OTHER: process.env.OTHER }`;
 
-/** Returns whether the application's own code has called `trap`. Libraries probe many variables that they do not need. */
-export function isReadByApplication(trap: (...args: never) => unknown): boolean {
+/** Returns whether the code that has called `trap` depends on the variable. Node.js and the worker itself never do. */
+export function isNeededByReader(trap: (...args: never) => unknown, isProbed: boolean): boolean {
   // oxlint-disable-next-line unbound-method -- It is only restored.
   const { prepareStackTrace, stackTraceLimit } = Error;
   const holder: { stack?: NodeJS.CallSite[] } = {};
@@ -17,23 +24,23 @@ export function isReadByApplication(trap: (...args: never) => unknown): boolean 
     Error.captureStackTrace(holder, trap);
     // A built-in function, such as `Reflect.get`, has no file.
     const file = holder.stack?.map((site) => site.getFileName()).find(Boolean);
-    return typeof file === 'string' && !/^(node|das):|[\\/]node_modules[\\/]/.test(file);
+    return typeof file === 'string' && !/^(node|das):/.test(file) && !(isProbed && /[\\/]node_modules[\\/]/.test(file));
   } finally {
     Object.assign(Error, { prepareStackTrace, stackTraceLimit });
   }
 }
 
 /** Only a read of a missing variable reaches the prototype, so the others cost nothing. */
-export function guardVariables(isWithheld: (name: string) => boolean, check: CheckVariable): void {
+export function guardVariables(withheld: ReadonlySet<string>, probed: readonly string[], check: CheckVariable): void {
   // oxlint-disable-next-line no-restricted-properties -- The guard needs the object itself.
   const { env } = process;
   const prototype = Object.getPrototypeOf(env) as object;
   function get(target: object, name: string | symbol, receiver: unknown): unknown {
-    if (typeof name === 'string' && isWithheld(name) && isReadByApplication(get)) check(name);
+    if (typeof name === 'string' && withheld.has(name) && isNeededByReader(get, probed.includes(name))) check(name);
     return Reflect.get(target, name, receiver);
   }
   function has(target: object, name: string | symbol): boolean {
-    if (typeof name === 'string' && isWithheld(name) && isReadByApplication(has)) check(name);
+    if (typeof name === 'string' && withheld.has(name) && isNeededByReader(has, probed.includes(name))) check(name);
     return Reflect.has(target, name);
   }
   Object.setPrototypeOf(env, new Proxy(prototype, { get, has }));
