@@ -110,6 +110,18 @@ def test_a_given_cluster_provides_the_options():
         assert Parallel(n_jobs=-1)([delayed(os.getenv)('FLAVOR')]) == ['plum']
 
 
+def test_later_batches_have_the_context_variables_of_the_loop(tmp_path, monkeypatch):
+    (tmp_path / 'tenants.py').write_text('import contextvars\nname = contextvars.ContextVar("name", default="public")')
+    monkeypatch.syspath_prepend(tmp_path)
+    name = __import__('tenants').name
+    token = name.set('acme')
+    try:
+        read = delayed(lambda: __import__('tenants').name.get())
+        assert Parallel(n_jobs=2, batch_size=1)(read() for _ in range(12)) == ['acme'] * 12
+    finally:
+        name.reset(token)
+
+
 def test_shared_memory_stays_in_the_client():
     seen = []
     Parallel(n_jobs=2, require='sharedmem')(delayed(seen.append)(n) for n in range(3))
