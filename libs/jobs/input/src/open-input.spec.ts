@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
-import { gzipSync } from 'node:zlib';
+import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { openInput } from './open-input.js';
 import { splitArray } from './read-items.js';
 import { readFiles } from './testing/read-files.js';
@@ -13,8 +13,8 @@ const read = async (bytes: AsyncIterable<Uint8Array>): Promise<string> =>
   (await buffer(Readable.from(bytes))).toString();
 
 describe('an opened input', () => {
-  it('is refused if a small gzip file unpacks to a huge size', async () => {
-    const { bytes } = await openInput('x.tar', chunks(gzipSync(Buffer.alloc(60 * 2 ** 20, '1\n')), 10_000));
+  it.each([gzipSync, zstdCompressSync])('is refused if a small file unpacks to a huge size (%#)', async (compress) => {
+    const { bytes } = await openInput('x.tar', chunks(compress(Buffer.alloc(60 * 2 ** 20, '1\n')), 10_000));
     await expect(read(bytes).then(({ length }) => length)).rejects.toThrow('more than 200 times its size');
   });
 
@@ -31,6 +31,8 @@ describe('an opened input', () => {
     ['with a byte order mark', Buffer.from(`\ufeff${text}`)],
     ['gzip', gzipSync(text)],
     ['gzip in two members', Buffer.concat([gzipSync(text.slice(0, 10)), gzipSync(text.slice(10))])],
+    ['zstd', zstdCompressSync(text)],
+    ['zstd in two frames', Buffer.concat([zstdCompressSync(text.slice(0, 10)), zstdCompressSync(text.slice(10))])],
     ['UTF-16', Buffer.from(`\ufeff${text}`, 'utf16le')],
     ['UTF-16 in gzip', gzipSync(Buffer.from(`\ufeff${text}`, 'utf16le'))],
   ])('is unpacked and converted to UTF-8: %s', async (_, compressed) => {
@@ -44,7 +46,7 @@ describe('an opened input', () => {
   });
 
   it.each([
-    ['zstd', 'KLUv/QRYmQAAeyJhIjoiw6kifQp7ImEiOjJ9Ck9xSqE=', 'zstd -dk x'],
+    ['too much memory', 'KLUv/QSImQAAeyJhIjoiw6kifQp7ImEiOjJ9Ck9xSqE=', 'zstd -dk x'],
     ['bzip2', 'QlpoOTFBWSZTWQ==', 'bzip2 -dk x'],
     ['xz', '/Td6WFoAAATm1rRG', 'xz -dk x'],
     ['zip', 'UEsDBAoAAAAAAA==', 'unzip x'],
@@ -62,6 +64,7 @@ describe('an opened input', () => {
     await expect(openInput('x', chunks(gzipSync(text).subarray(0, 20)))).rejects.toThrow(
       /gzip data of x is damaged or incomplete/,
     );
+    await expect(openInput('x', chunks(zstdCompressSync(text).subarray(0, -3)))).rejects.toThrow('zstd data of x');
     async function* failAfterChunk(): AsyncGenerator<Uint8Array, void> {
       yield gzipSync(text).subarray(0, 20);
       throw new Error('disk failure');

@@ -1,5 +1,5 @@
 import { pipeline } from 'node:stream/promises';
-import { createGunzip } from 'node:zlib';
+import { constants, createGunzip, createZstdDecompress } from 'node:zlib';
 import { isBlank } from './core/choose-format.js';
 import type { FileHead } from './core/detect-format.js';
 import {
@@ -35,8 +35,8 @@ interface OpenOptions extends Partial<Pick<FormatOptions, 'format' | 'encoding' 
 }
 
 /**
- * Opens an input. Unpacks gzip, and converts text to UTF-8. Rejects other compression formats, because some of them can need a lot of
- * memory. All files of one input must share one `allowance`.
+ * Opens an input. Unpacks gzip and zstd, and converts text to UTF-8.
+ * All files of one input must share one `allowance`.
  * @throws InputError if the input is neither text nor a workbook; any error of the stream.
  */
 export async function openInput(
@@ -55,8 +55,9 @@ export async function openInput(
   };
   try {
     const packed = await open(source, signatureBytes);
-    const isGzip = detectCompression(packed.head) === 'gzip';
-    const raw = await open(isGzip ? gunzip(name, packed.bytes, allowance) : packed.bytes);
+    const compression = detectCompression(packed.head);
+    const canUnpack = compression === 'gzip' || compression === 'zstd';
+    const raw = await open(canUnpack ? unpack(name, compression, packed.bytes, allowance) : packed.bytes);
     if (isWorkbook(name, raw.head))
       return { name, head: '', isWhole: false, isWorkbook: true, isPlainUtf8: true, bytes: raw.bytes, close };
     const marked = readByteOrderMark(raw.head);
@@ -114,7 +115,7 @@ function checkText(name: string, head: Uint8Array, encoding: string): void {
   const compression = detectCompression(head);
   if (compression !== undefined)
     throw new InputError(`${name} is compressed with ${compression}`, {
-      expected: 'text, gzip or .xlsx',
+      expected: 'text, gzip, zstd or .xlsx',
       hint: `${formatUnpackHint(name, compression)}; ${formatFilesHint(name)}`,
     });
   if (!head.includes(0) || /^(?:utf-?(?:16|32)|ucs)/i.test(encoding)) return;
@@ -124,12 +125,12 @@ function checkText(name: string, head: Uint8Array, encoding: string): void {
   });
 }
 
-/** Limits how much gzip data may grow. Ordinary text grows about 10 times, and data that is made to fill a disk 1,000 times. */
+/** Limits how much compressed data may grow. Ordinary text grows about 10 times, and data that is made to fill a disk 1,000 times. */
 const growthMax = 200;
 /** A whole input may grow by this size in addition (bytes), because small generated files can be very uniform. */
 const freeGrowthBytes = 2 ** 20;
 
-/** The size that the gzip files of an input may still produce. It rises with each compressed byte. */
+/** The size that the compressed files of an input may still produce. It rises with each compressed byte. */
 interface GrowthAllowance {
   bytes: number;
 }
@@ -137,13 +138,21 @@ interface GrowthAllowance {
 /** Creates the allowance of a new input. */
 export const createGrowthAllowance = (): GrowthAllowance => ({ bytes: freeGrowthBytes });
 
-const createGrowthError = (name: string): InputError =>
+const createGrowthError = (name: string, compression: Compression): InputError =>
   new InputError(`${name} unpacks to more than ${growthMax} times its size`, {
-    hint: formatUnpackHint(name, 'gzip'),
+    hint: formatUnpackHint(name, compression),
   });
 
-async function* gunzip(name: string, source: Bytes, allowance: GrowthAllowance): AsyncGenerator<Uint8Array, void> {
-  const unzip = createGunzip();
+/** zstd keeps a window of the data in memory. This limit is 8 MiB, which all levels of its command keep without `--ultra` and `--long`. */
+const zstdOptions = { params: { [constants.ZSTD_d_windowLogMax]: 23 } };
+
+async function* unpack(
+  name: string,
+  compression: 'gzip' | 'zstd',
+  source: Bytes,
+  allowance: GrowthAllowance,
+): AsyncGenerator<Uint8Array, void> {
+  const unzip = compression === 'gzip' ? createGunzip() : createZstdDecompress(zstdOptions);
   // If reading `source` fails, the loop below throws the error. So ignore it here.
   pipeline(source, unzip).catch(() => undefined);
   let compressedBytes = 0;
@@ -151,12 +160,15 @@ async function* gunzip(name: string, source: Bytes, allowance: GrowthAllowance):
     for await (const chunk of unzip as Bytes) {
       allowance.bytes += growthMax * (unzip.bytesWritten - compressedBytes) - chunk.length;
       compressedBytes = unzip.bytesWritten;
-      if (allowance.bytes < 0) throw createGrowthError(name);
+      if (allowance.bytes < 0) throw createGrowthError(name, compression);
       yield chunk;
     }
   } catch (error) {
-    // Error codes of zlib are names such as Z_DATA_ERROR. Any other error comes from the source.
-    if (!String((error as { code?: unknown }).code).startsWith('Z_')) throw error;
-    throw new InputError(`the gzip data of ${name} is damaged or incomplete: ${(error as Error).message}`);
+    // Error codes of zlib are names such as Z_DATA_ERROR and ZSTD_error_checksum_wrong. Any other error comes from the source.
+    const { code = '', message } = error as NodeJS.ErrnoException;
+    if (!/^Z(?:STD)?_/.test(code)) throw error;
+    if (code === 'ZSTD_error_frameParameter_windowTooLarge')
+      throw new InputError(`${name} needs too much memory to unpack`, { hint: formatUnpackHint(name, compression) });
+    throw new InputError(`the ${compression} data of ${name} is damaged or incomplete: ${message}`);
   }
 }

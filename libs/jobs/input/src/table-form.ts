@@ -1,3 +1,4 @@
+import { toUnpackedName } from './core/compression.js';
 import { type FormatOptions, detectDialect } from './core/table-dialect.js';
 import { InputError } from './input-error.js';
 import { headBytesMax, openInput, workbookName } from './open-input.js';
@@ -26,7 +27,7 @@ export async function peekTableForm(
   }
   if (next.done === true) return { files: replay(), form: undefined };
   const { name } = next.value;
-  if (!/\.[ct]sv(\.gz)?$/i.test(name))
+  if (!/\.[ct]sv$/i.test(toUnpackedName(name)))
     return { files: replay(next.value), form: undefined, isWorkbook: workbookName.test(name) };
   // A few bytes more than the head show that the head is not the whole file.
   const { head, bytes } = await peek(next.value.bytes, { bytesMax: 2 * headBytesMax });

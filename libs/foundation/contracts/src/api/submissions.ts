@@ -25,7 +25,7 @@ const code = binary.describe(
 );
 const input = binary.describe(
   'A file with the items: rows of CSV, a JSON array, a JSON value on each line, or lines of text, optionally ' +
-    'compressed with gzip. Its format is detected unless spec.input.format names it. Repeat this part for each file',
+    'compressed with gzip or zstd. Its format is detected unless spec.input.format names it. Repeat this part for each file',
 );
 const toForm = (parts: z.ZodRawShape) => z.object(parts).partial().describe('the parts must have this order');
 

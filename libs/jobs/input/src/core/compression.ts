@@ -1,4 +1,4 @@
-/** Formats of compressed files. Only gzip is unpacked. */
+/** Formats of compressed files. Only gzip and zstd are unpacked. */
 export type Compression = 'gzip' | 'zstd' | 'bzip2' | 'xz' | 'zip';
 
 const signatures: readonly (readonly [Compression, readonly number[]])[] = [
@@ -12,6 +12,9 @@ const signatures: readonly (readonly [Compression, readonly number[]])[] = [
 export const signatureBytes = 10;
 /** In a bzip2 file, a digit and a magic number follow `BZh`. This pattern checks them, because a text can also begin with `BZh`. */
 const bzip2Rest = /^[1-9](1AY&SY|\x17rE8P)/;
+
+/** Returns the name that a file has when it is unpacked. */
+export const toUnpackedName = (name: string): string => name.replace(/\.(?:gz|zst)$/i, '');
 
 /** The commands that unpack a file, and keep it. */
 export const unpackers: Readonly<Record<Compression, string>> = {

@@ -37,6 +37,7 @@ describe('the format of an input', () => {
   it.each([
     ['t.csv', 'a\n1\n', 'csv'],
     ['t.TSV.gz', 'a\n1\n', 'csv'],
+    ['t.csv.zst', 'a\n1\n', 'csv'],
     ['t.jsonl', 'damaged\n', 'ndjson'],
   ])('is known from the name %s', (name, text, format) => expect(detect(text, { name })).toBe(format));
 

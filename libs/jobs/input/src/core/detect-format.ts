@@ -1,3 +1,4 @@
+import { toUnpackedName } from './compression.js';
 import { looksLikeTable, looksLikeTitledTable } from './csv-head.js';
 
 /**
@@ -39,7 +40,7 @@ const arrayStart = /^\[\s*($|[[{"\]]|(-?\d+(\.\d+)?(e[+-]?\d+)?|true|false|null)
  * object on several lines, because it is not clear what its items are.
  */
 export function detectFormats(file: FileHead): InputFormat[] {
-  const name = file.name.replace(/\.gz$/i, '');
+  const name = toUnpackedName(file.name);
   if (file.isWorkbook === true || /\.(csv|tsv)$/i.test(name)) return ['csv'];
   if (/\.(ndjson|jsonl)$/i.test(name)) return ['ndjson'];
   const lines = listLines(file);

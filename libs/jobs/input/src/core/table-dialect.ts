@@ -1,3 +1,4 @@
+import { toUnpackedName } from './compression.js';
 import {
   delimiters,
   findDeclaredDelimiter,
@@ -40,6 +41,8 @@ export interface Dialect {
   readonly isPadded: boolean;
 }
 
+const hasTsvName = ({ name }: FileHead): boolean => /\.tsv$/i.test(toUnpackedName(name));
+
 /** Returns how a table is written. Refuses a table that two delimiters fit equally well. */
 export function detectDialect(file: FileHead, options: FormatOptions): Dialect | Refusal {
   const declared = findDeclaredDelimiter(file.head.split(/[\r\n]/, 1)[0]);
@@ -47,7 +50,7 @@ export function detectDialect(file: FileHead, options: FormatOptions): Dialect |
   const known =
     options.delimiter?.replace(/^(tab|\\t)$/, '\t') ??
     declared ??
-    (/\.tsv(\.gz)?$/i.test(file.name) ? '\t' : undefined) ??
+    (hasTsvName(file) ? '\t' : undefined) ??
     (quoted === null ? undefined : (quoted[1] ?? ','));
   const complete = listLines(file);
   const lines = complete.length > 0 ? complete : [file.head];
@@ -92,7 +95,7 @@ export function inspectTop(file: FileHead, dialect: Dialect, { delimiter, skipRo
     return { rows, later: findLaterHeader(rows) };
   };
   const own = inspect(dialect);
-  const isCertain = delimiter !== undefined || dialect.hasDeclaration || /\.tsv(\.gz)?$/i.test(file.name);
+  const isCertain = delimiter !== undefined || dialect.hasDeclaration || hasTsvName(file);
   if (isCertain || isTable(own.rows)) return own;
   const others = delimiters.map((other) => inspect({ ...dialect, delimiter: other }));
   const isBelowTitle = ({ rows, later }: TableTop): boolean =>
