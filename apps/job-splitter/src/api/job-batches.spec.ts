@@ -78,6 +78,16 @@ describe('batches of jobs', () => {
     expect(api.store.jobs.size).toBe(before);
   });
 
+  it('tells a proxy to pass on each line at once', async () => {
+    const { headers } = await api.rest
+      .post('/v1/job-batches')
+      .type('application/x-ndjson')
+      .send(toLine(1))
+      .buffer()
+      .parse(asText);
+    expect(headers['x-accel-buffering']).toBe('no');
+  });
+
   it('adds the ends of the jobs to the response, even of those that end before their submission is answered', async () => {
     api.store.onSealed = (job) =>
       readInput(job) === '1\n' ? api.store.end(job, 'succeeded', { result: '2\n' }) : api.store.end(job, 'failed');

@@ -13,11 +13,15 @@ export interface TextSink {
   write(text: string): void;
 }
 
+/** Without this header, nginx holds back the beginning of a response until its buffer is full. */
+const unbuffered = { 'X-Accel-Buffering': 'no' };
+
 /**
  * Sends the headers of a stream at once. Returns false for a HEAD request, whose response is then complete. If it stayed open, it would
  * block the next request on its connection.
  */
 export function startStream(response: Response): boolean {
+  response.set(unbuffered);
   if (isHead(response)) response.end();
   else response.flushHeaders();
   return !response.writableEnded;
@@ -55,7 +59,10 @@ export async function sendLines(
   { toText, isLive = false }: { readonly toText?: ToText | undefined; readonly isLive?: boolean },
 ): Promise<number> {
   const isText = toText !== undefined && prefersText(response.req);
-  response.status(200).type(isText ? 'text/plain' : 'application/x-ndjson');
+  response
+    .status(200)
+    .set(unbuffered)
+    .type(isText ? 'text/plain' : 'application/x-ndjson');
   if (isLive && !startStream(response)) return 0;
   return sendPages(response, isText ? toText(pages) : pages);
 }

@@ -46,7 +46,7 @@ export class LiveController {
     const subjects = parseSubjects(watch);
     const caller = getCaller(response.req);
     if (subjects.job !== undefined) await this.owners.resolve(caller, subjects.job);
-    response.set({ 'Cache-Control': 'no-store', 'X-Accel-Buffering': 'no' }).type('text/event-stream');
+    response.set('Cache-Control', 'no-store').type('text/event-stream');
     if (!startStream(response)) return;
     const sink = createSink(response);
     const stream = new LiveStream(

@@ -47,7 +47,7 @@ export class EventsController {
     const wanted = { log: logs, stderr, output };
     const kinds = [...eventKinds, ...(['log', 'stderr', 'output'] as const).filter((kind) => wanted[kind])];
     const { job } = (await this.store.readJob(id)).record.spec;
-    response.set({ 'Cache-Control': 'no-store', 'X-Accel-Buffering': 'no' }).type('text/event-stream');
+    response.set('Cache-Control', 'no-store').type('text/event-stream');
     if (!follow) {
       await sendPages(response, toPages(this.stream.readStoredEvents(job, kinds, after), formatEvent));
       return;

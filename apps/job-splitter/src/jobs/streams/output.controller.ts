@@ -22,7 +22,7 @@ export class OutputController {
   async get({ job, follow, ...wanted }: RequestOf<typeof api.getOutput>, @Res() response: Response): Promise<void> {
     const record = await this.output.readJob(job, true);
     const isFramed = (response.req.get('accept') ?? '').includes(outputFramesType);
-    response.set({ 'Cache-Control': 'no-store', 'X-Accel-Buffering': 'no' });
+    response.set('Cache-Control', 'no-store');
     response.type(isFramed ? outputFramesType : 'application/octet-stream');
     if (!startStream(response)) return;
     const gone = (): boolean => response.destroyed;
