@@ -35,6 +35,27 @@ describe('the result of a job', () => {
     });
   });
 
+  it('comes without the old notes of its running job', async () => {
+    serveJob('running');
+    const note = (message: string, at: number) => ({ event: 'note', job: 'j-1', at, message });
+    stub.routes['GET /v1/jobs/j-1/events'] = (_, response) => {
+      serveJob('succeeded');
+      response.end(sse(note('an old wait', 1), note('a new wait', 1e14), newEndedEvent('succeeded')));
+    };
+    expect((await stub.das(['results', 'j-1'])).err.match(/\w+ wait\b/g)).toEqual(['new wait']);
+  });
+
+  it.each([
+    [{}, '"a.txt"', ': "a.txt"'],
+    [{}, '{"$value":{"text":"[1]"}}', ''],
+    [{ open: { exclusive: true } }, '{"name":"send","text":"[[1],2]"}', ''],
+  ])('names a repeated item without encoded arguments: %j, %s', async (more, input, shown) => {
+    serveJob('succeeded', { ...more, repeated: { items: 1, byCause: {}, isUpperBound: false } });
+    stub.routes['GET /v1/jobs/j-1/repeats'] = (_, response) =>
+      response.end(`{"item":0,"input":${input},"cause":"retry"}\n`);
+    expect((await stub.das(['job', 'repeats', 'j-1'])).out).toContain(`item 1 (retry)${shown}\n`);
+  });
+
   describe('that has not succeeded', () => {
     const done = '{"item":0,"value":1}\n';
     beforeEach(() => {

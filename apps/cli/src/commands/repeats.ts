@@ -7,7 +7,7 @@ import { toTerminalText } from '../core/format.js';
 /** `das job repeats ID`: prints the items of a job that may have run more than once. */
 export async function printRepeats(context: Context, given: string): Promise<void> {
   const client = await context.createClient();
-  const { id, state, repeated } = await client.call(api.getJob, { job: given });
+  const { id, state, repeated, open } = await client.call(api.getJob, { job: given });
   const copyAll = async (format: (bytes: Uint8Array) => Uint8Array | string): Promise<void> => {
     await client.learn();
     for await (const bytes of readWholeLines(client, api.listRepeats, { job: id })) await context.io.out(format(bytes));
@@ -15,7 +15,11 @@ export async function printRepeats(context: Context, given: string): Promise<voi
   const printText = async (): Promise<void> => {
     const none = `no item of job ${id} has repeated an effect${isJobEnded(state) ? '' : ' so far'}`;
     await context.print(undefined, repeated ? describeRepeated(repeated) : none);
-    if (repeated) await withJobHint(id, copyAll(formatLines));
+    if (repeated)
+      await withJobHint(
+        id,
+        copyAll((bytes) => formatLines(bytes, open?.exclusive === true)),
+      );
   };
   await context.printEither({
     text: printText,
@@ -27,13 +31,19 @@ export async function printRepeats(context: Context, given: string): Promise<voi
   });
 }
 
-const formatLines = (bytes: Uint8Array): string =>
-  Buffer.from(bytes).toString().split('\n').slice(0, -1).map(formatLine).join('');
+const formatLines = (bytes: Uint8Array, hasCalls: boolean): string =>
+  Buffer.from(bytes)
+    .toString()
+    .split('\n')
+    .slice(0, -1)
+    .map((line) => formatLine(line, hasCalls))
+    .join('');
 
-/** The input stays JSON text, so that its numbers keep all digits. */
-function formatLine(line: string): string {
+/** The input stays JSON text, so that its numbers keep all digits. Only the program of a pool can decode the arguments of its calls. */
+function formatLine(line: string, hasCalls: boolean): string {
   const { item, step, cause } = JSON.parse(line) as { item?: number; step?: string; cause: RepeatCause };
-  const input = /^\{"item":\d+,"input":(.*),"cause":"\w+"\}$/s.exec(line)?.[1];
+  const text = /^\{"item":\d+,"input":(.*),"cause":"\w+"\}$/s.exec(line)?.[1];
+  const input = hasCalls || text?.startsWith('{"$value":') ? undefined : text;
   const name = `${item === undefined ? step : nameItem(item)} (${cause})`;
   return `  ${toTerminalText(input === undefined ? name : `${name}: ${input}`)}\n`;
 }

@@ -41,6 +41,9 @@ export async function deliverResults(context: Context, id: string, plan: OutputP
   await withJobHint(job.id, new Delivery(context, client, job, plan).run(), formatResumeCommand(job.id, plan));
 }
 
+/** Age from which the notes of a running job are omitted (ms). It allows for a difference between the clocks of client and cluster. */
+const noteAgeMsMax = 10_000;
+
 /** Delivers the result and the files of one job. */
 class Delivery {
   /** Whether `job` is the state whose results are printed. */
@@ -132,7 +135,8 @@ class Delivery {
     const removeListener = context.io.onInterrupt(() => stop.abort(new ExitError(exitCodes.cancelled)));
     const signal = AbortSignal.any([stop.signal, ...(printing ? [printing.signal] : [])]);
     try {
-      const ended = await watchJob(context, client, job, { ...printing, signal }).finally(removeListener);
+      const notesFrom = context.clock.now() - noteAgeMsMax;
+      const ended = await watchJob(context, client, job, { ...printing, signal, notesFrom }).finally(removeListener);
       await hosts?.finishPrompts(stop.signal);
       return this.#settle(ended);
     } finally {

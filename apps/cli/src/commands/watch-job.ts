@@ -24,6 +24,8 @@ interface Watch {
   /** After it has aborted, an outage stops the watch too. */
   readonly interrupted?: AbortSignal;
   readonly bar?: boolean | undefined;
+  /** Earlier notes describe a state that has passed (ms since 1970). Those about repeated items are still shown. */
+  readonly notesFrom?: number;
   /** Delays the progress. */
   readonly opening?: DeferredHeader;
   /** The caller prints the output of a command meanwhile. */
@@ -47,7 +49,7 @@ export async function watchJob(
   context: Context,
   client: ClusterClient,
   job: JobView,
-  { signal, opening, results, bar, ...wait }: Watch,
+  { signal, opening, results, bar, notesFrom = 0, ...wait }: Watch,
 ): Promise<JobView> {
   const { clock, openProgress, jobErrors } = context;
   const ownNodes = await listNodesHere(context, client);
@@ -60,7 +62,8 @@ export async function watchJob(
   let lastNote = '';
   const isShown = createNoteFilter(context, job.folder);
   const show = (event: JobEvent): void => {
-    if (!isShown(event)) return;
+    const isOld = event.event === 'note' && event.at < notesFrom && event.namesRepeats !== true;
+    if (isOld || !isShown(event)) return;
     if (event.event === 'note') lastNote = event.message;
     if (opening !== undefined && event.event === 'progress') opening.add('progress', () => view.showEvent(event));
     else view.showEvent(event);
