@@ -55,11 +55,17 @@ export function checkJsonOptions({
   params,
   metadata,
   startAt,
+  ...others
 }: {
+  readonly delayMs?: unknown;
   readonly params?: unknown;
   readonly metadata?: unknown;
   readonly startAt?: unknown;
 }): void {
+  // JSON has null for such a number, and null resets an option.
+  for (const [name, value] of Object.entries(others))
+    if (Number.isNaN(value) || (name === 'delayMs' && value === Infinity))
+      throw new TypeError(`${name} is ${String(value)}; check the value from which it was calculated`);
   // JSON has the ISO text of a valid date, and null for an invalid one.
   if (typeof startAt === 'object' && getTag(startAt) === 'Date' && Number.isNaN(Number(startAt)))
     throw new TypeError('startAt is an invalid Date; check the value from which it was created');

@@ -66,7 +66,7 @@ export class Job<Result = unknown> {
   reschedule({ delayMs, startAt }: StartTime): Promise<JobStatus> {
     return this.#owner.run(undefined, async ({ signal }) => {
       if ((delayMs ?? startAt) === undefined) throw new TypeError('reschedule needs the option delayMs or startAt');
-      checkJsonOptions({ startAt });
+      checkJsonOptions({ delayMs, startAt });
       return toStatus(await this.#source.reschedule({ delayMs, startAt }, signal));
     });
   }

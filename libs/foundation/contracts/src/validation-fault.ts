@@ -28,7 +28,10 @@ export function parseValid<T>(schema: z.ZodType<T>, value: unknown, what: string
  * text. With `schema`, the fault for an unknown field suggests a similar field.
  */
 export function createValidationFault(error: z.core.$ZodError, what: string, hint?: string, schema?: z.ZodType): Fault {
-  const issue = findInnermost(error.issues[0]);
+  const [first] = error.issues;
+  // An integer is first compared with 2^53, and then with the limit of its field.
+  const isSame = ({ code, path }: Issue): boolean => code === first?.code && path.join() === first.path.join();
+  const issue = findInnermost(first?.code.startsWith('too_') ? error.issues.findLast(isSame) : first);
   if (issue === undefined) return new Fault('REQUEST_INVALID', `${what} is not valid`);
   if (issue.code === 'unrecognized_keys') return createUnknownFieldFault(issue, what, listFields(schema, issue.path));
   const field = issue.path.map(String).join('.');

@@ -60,6 +60,7 @@ describe('a delayed job without a cluster', () => {
     const { jobs } = await start();
     const moved = await jobs.submit('send', ['ada'], { delayMs: 60_000 });
     const cancelled = await jobs.submit('send', ['bob'], { delayMs: 60_000 });
+    await expect(moved.reschedule({ delayMs: NaN })).rejects.toThrow('delayMs is NaN');
     await moved.reschedule({ delayMs: 5_000 });
     await cancelled.cancel();
     await pass(5.5);
@@ -73,6 +74,9 @@ describe('a delayed job without a cluster', () => {
 
   it.each<[PoolSubmitOptions, string]>([
     [{ startAt: new Date('soon') }, 'startAt is an invalid Date'],
+    [{ delayMs: NaN }, 'delayMs is NaN'],
+    [{ delayMs: 1e18 }, '<=315619200000'],
+    [{ quotas: [{ key: 'smtp', rate: 0 as never }] }, 'rate: expected a whole number from 1'],
     [{ startAt: '2030-01-02' }, 'startAt: expected an existing date and a time with seconds and an offset'],
     [{ startAt: new Date(beginning), delayMs: 1 }, 'the job also has a delay'],
     [{ perTenant: { concurrency: 1 } }, 'but no tenant'],

@@ -4,8 +4,8 @@ const periodsMs = { s: 1_000, m: 60_000, h: 3_600_000 };
 
 /** Maximum number of item starts in a second, a minute or an hour. */
 export const rateSchema = z
-  .string()
-  .regex(/^[1-9]\d{0,5}\/[smh]$/, 'expected a whole number from 1 to 999999 with /s, /m or /h, like "100/s"');
+  .string('expected a whole number from 1 to 999999 with /s, /m or /h, like "100/s"')
+  .regex(/^[1-9]\d{0,5}\/[smh]$/);
 
 /** Time after its start time for which an item may still start (ms). An item that is later needs a new start time. */
 export const startToleranceMs = 50;
