@@ -151,8 +151,7 @@ const heap = () => (collect(), process.memoryUsage().heapUsed);
  */
 async function recover(bus, term) {
   const received = { calls: 0, parts: 0 };
-  let done;
-  const known = new Promise((resolve) => (done = resolve));
+  const { promise: known, resolve: done } = Promise.withResolvers();
   /** @type {TypedServiceBus['request']} */
   const request = async (operation, body, options) => {
     const answer = await bus.request(operation, body, options);

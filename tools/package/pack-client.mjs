@@ -95,7 +95,7 @@ const bundle = (outDir, entries, output) =>
     ssr: { noExternal: true },
     build: {
       ssr: true,
-      target: 'es2022',
+      target: 'es2025',
       outDir,
       emptyOutDir: true,
       license: { fileName: 'LICENSES.md' },

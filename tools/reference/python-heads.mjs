@@ -78,7 +78,7 @@ export function formatPythonHeads() {
   const program = ts.createProgram([source], {
     strict: true,
     types: [],
-    lib: ['lib.es2023.d.ts'],
+    lib: ['lib.esnext.d.ts'],
     module: ts.ModuleKind.NodeNext,
   });
   const checker = program.getTypeChecker();

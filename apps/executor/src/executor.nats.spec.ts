@@ -737,8 +737,7 @@ describe('the executor over NATS', () => {
     it('keeps the highest term if it arrives while the term is read from the store', async () => {
       await restart();
       const spec = createSpec(identity, {});
-      let tell: () => void = () => undefined;
-      const told = new Promise<void>((resolve) => (tell = resolve));
+      const { promise: told, resolve: tell } = Promise.withResolvers<void>();
       const asked = new Promise<void>((resolve) => {
         store.beforeTerm = () => {
           resolve();

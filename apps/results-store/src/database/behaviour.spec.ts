@@ -148,8 +148,7 @@ describe('the store in Postgres', () => {
     let runs = 0;
     const both = await runWithDatabase(async (db) => {
       let arrived = 0;
-      let meet: () => void = () => undefined;
-      const met = new Promise<void>((resolve) => (meet = resolve));
+      const { promise: met, resolve: meet } = Promise.withResolvers<void>();
       const lock = (first: number, second: number) =>
         db.runTransaction(async (query) => {
           runs++;

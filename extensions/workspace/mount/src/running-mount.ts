@@ -59,7 +59,7 @@ export class RunningMount implements LaunchedProcess, Mount {
   readonly exited: Promise<Exit>;
   readonly #daemon: Connection;
   readonly #init: Connection;
-  #onStarted = (): void => undefined;
+  readonly #started = Promise.withResolvers<void>();
   #failure: StartFailure | undefined;
   #exit: Exit | undefined;
   #isKilled = false;
@@ -80,11 +80,10 @@ export class RunningMount implements LaunchedProcess, Mount {
 
   /** Resolves when the worker runs its program. @throws NotStartedError. After an error, no process is left. */
   async begin(): Promise<void> {
-    const started = new Promise<void>((resolve) => (this.#onStarted = resolve));
     const { extentPrefixes, clockOffsetMs } = this.source;
     const { preload, ...plan } = this.plan;
     this.#daemon.send({ ...plan, isPreloaded: preload !== undefined, extentPrefixes, clockOffsetMs });
-    await Promise.race([started, this.exited]);
+    await Promise.race([this.#started.promise, this.exited]);
     if (this.pid !== 0) return;
     const errors = String(this.stderr.read() ?? '');
     for (const stream of [this.channel, this.stdout, this.stderr]) stream.destroy();
@@ -171,7 +170,7 @@ export class RunningMount implements LaunchedProcess, Mount {
     } else if ('connects' in notice) this.#permitNetwork();
     else if ('started' in notice) {
       this.pid = notice.started;
-      this.#onStarted();
+      this.#started.resolve();
     } else if (notice.ask === 'change') {
       this.onFirst?.('change');
       this.#daemon.send({ reply: notice.id, value: {} });

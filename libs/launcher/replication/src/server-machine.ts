@@ -40,16 +40,12 @@ interface Options extends WatchOptions {
  * and takes one step towards being a full member. It never promotes a database: Patroni decides every failover.
  */
 export class ServerMachine {
-  #onPrimary!: () => void;
-  #onFailed!: (error: StartError) => void;
-  #onRefused!: (error: CredentialError) => void;
+  readonly #primary = Promise.withResolvers<void>();
+  readonly #refusal = Promise.withResolvers<CredentialError>();
   /** Resolves when a database accepts writes. Rejects if the first machine cannot start a server. */
-  readonly primary = new Promise<void>((resolve, reject) => {
-    this.#onPrimary = resolve;
-    this.#onFailed = reject;
-  });
+  readonly primary = this.#primary.promise;
   /** Resolves if the other machines have no place for this one. */
-  readonly refusal = new Promise<CredentialError>((resolve) => (this.#onRefused = resolve));
+  readonly refusal = this.#refusal.promise;
   #hasPrimary = false;
   #isStrict = false;
   #pauseMs: number = roundMs.changing;
@@ -161,7 +157,7 @@ export class ServerMachine {
       if (!(await client.hasPrimary(members)))
         throw new Error('no machine has the primary database yet; see log/patroni.log');
       this.#hasPrimary = true;
-      this.#onPrimary();
+      this.#primary.resolve();
     }
     const databases = await client.listDatabases(record.address).catch(() => []);
     if (this.#isStrict && isSettled(members, databases)) this.#pauseMs = roundMs.settled;
@@ -192,7 +188,7 @@ export class ServerMachine {
 
   /** Other machines may need the etcd and the NATS of this one for their majority. So only a machine that is alone gives up. */
   #reportFailedStart(error: StartError): void {
-    if (this.isAlone && !this.#hasPrimary) this.#onFailed(error);
+    if (this.isAlone && !this.#hasPrimary) this.#primary.reject(error);
     else this.options.note(error.message);
   }
 
@@ -201,7 +197,7 @@ export class ServerMachine {
     const message =
       reason === 'full' ? `the cluster has three servers without ${name}` : `the server ${name} was replaced`;
     const hint = `rename ${this.options.home}, which has old keys and may have a copy of the database; then \`das node invite\` on a server machine prints how to join again`;
-    this.#onRefused(new CredentialError(message, { hint }));
+    this.#refusal.resolve(new CredentialError(message, { hint }));
   }
 
   #noteProblem(thrown: unknown): void {

@@ -146,11 +146,11 @@ class Lock {
     this.#locks.channel.tell({ op: 'release', name: this.name, fence: this.fence });
   }
 
-  /** Releases the lock at the end of a `using` or `await using` block, if this version of JavaScript supports such blocks. */
-  [Symbol.dispose ?? Symbol()]() {
+  /** Releases the lock at the end of a `using` or `await using` block. */
+  [Symbol.dispose]() {
     this.release();
   }
-  async [Symbol.asyncDispose ?? Symbol()]() {
+  async [Symbol.asyncDispose]() {
     this.release();
   }
 }

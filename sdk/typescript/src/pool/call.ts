@@ -21,8 +21,7 @@ export class Call {
   /** Set if a session was lost while it had the call as an item. */
   isRepeat: true | undefined;
   isSettled = false;
-  #resolve!: (value: unknown) => void;
-  #reject!: (reason: unknown) => void;
+  readonly #outcome = Promise.withResolvers<unknown>();
 
   /** @throws TypeError if an argument cannot be sent. */
   constructor(
@@ -34,19 +33,16 @@ export class Call {
     this.args = encodeValue(args, 'arguments');
     this.bytes = countBytes(this.args);
     this.texts = listTexts(args, 3);
-    this.result = new Promise((resolve, reject) => {
-      this.#resolve = resolve;
-      this.#reject = reject;
-    });
+    this.result = this.#outcome.promise;
   }
 
   resolve(value: unknown): void {
-    this.#resolve(value);
+    this.#outcome.resolve(value);
     this.#settle();
   }
 
   reject(reason: unknown): void {
-    this.#reject(reason);
+    this.#outcome.reject(reason);
     this.#settle();
   }
 

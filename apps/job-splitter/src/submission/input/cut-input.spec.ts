@@ -65,8 +65,7 @@ describe('a file', () => {
 
   it('has the same items if its source pauses, and keeps the upload alive during the pause', async () => {
     const clock = new FakeClock();
-    let resume = (): void => undefined;
-    const resumed = new Promise<void>((resolve) => (resume = resolve));
+    const { promise: resumed, resolve: resume } = Promise.withResolvers<void>();
     async function* pause(): AsyncGenerator<Uint8Array, void> {
       yield Buffer.from('12\n');
       clock.advance(limits.uploadTouchMs);

@@ -157,8 +157,7 @@ describe('a tar archive as input', () => {
   it('fails if the upload fails while the previous file is stored', async () => {
     writeFileSync(join(folder, 'b.bin'), Buffer.alloc(300_000));
     const failure = new Error('the connection was closed');
-    let fail = (): void => undefined;
-    const failed = new Promise<void>((resolve) => (fail = resolve));
+    const { promise: failed, resolve: fail } = Promise.withResolvers<void>();
     async function* cut() {
       yield pack('a.bin', 'b.bin').subarray(0, 512 * (1 + Math.ceil(300_000 / 512) + 1));
       await failed;

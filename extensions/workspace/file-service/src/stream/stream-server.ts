@@ -31,9 +31,9 @@ export class StreamServer {
     clock: Clock,
     private readonly answer: (call: StreamCall) => FileReply | Promise<FileReply>,
   ) {
-    let onClose!: (violation: string | undefined) => void;
+    const { promise, resolve: onClose } = Promise.withResolvers<string | undefined>();
     const cancelHeartbeats = clock.callEvery(heartbeatMs, () => this.#socket.sendHeartbeat());
-    this.closed = new Promise<string | undefined>((resolve) => (onClose = resolve)).finally(cancelHeartbeats);
+    this.closed = promise.finally(cancelHeartbeats);
     const canRead = (): boolean => this.#hasRoom();
     this.#socket = new FrameSocket(socket, clock, { onClose, canRead, onFrame: (frame) => this.#take(frame) });
   }

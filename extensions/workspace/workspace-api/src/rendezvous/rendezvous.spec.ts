@@ -50,8 +50,7 @@ describe('the rendezvous of files', () => {
 
   /** Resolves when the poll waits at the rendezvous. */
   async function startPoll(job: JobView['id'], body?: object) {
-    let onServed!: () => void;
-    const served = new Promise<void>((resolve) => (onServed = resolve));
+    const { promise: served, resolve: onServed } = Promise.withResolvers<void>();
     await api.bus.subscribe(filesServed, () => onServed(), { key: job });
     const polled = poll(job, key, body);
     await served;

@@ -98,7 +98,7 @@ const wordBracePattern = new RegExp(String.raw`\$\{(?![./]*\})|${placeholderPatt
 /** Returns the placeholders of a text, in their order. Other texts in braces are omitted. */
 export function findPlaceholders(source: string, rules: PlaceholderRules, kind: 'shell' | 'word'): FoundPlaceholder[] {
   const spellings = (rules.values?.spellings ?? []).toSorted((one, other) => other.text.length - one.text.length);
-  const spelled = spellings.map(({ text }) => text.replaceAll(/[$()*+.?[\\\]^{|}]/g, '\\$&'));
+  const spelled = spellings.map(({ text }) => RegExp.escape(text));
   const braces = kind === 'shell' ? shellBracePattern : wordBracePattern;
   const pattern = new RegExp([...spelled, braces.source].join('|'), 'gu');
   const found: FoundPlaceholder[] = [];

@@ -150,8 +150,7 @@ describe('FolderCache', () => {
   it('does not delete a folder that a request waits for', async () => {
     const cache = await open(10);
     await cache.ensure('a', make('a'));
-    let finishCheck = (): void => undefined;
-    const checking = new Promise<void>((resolve) => (finishCheck = resolve));
+    const { promise: checking, resolve: finishCheck } = Promise.withResolvers<void>();
     check = () => checking;
     const waiting = lease(cache, 'a');
     await cache.ensure('b', make('b'));

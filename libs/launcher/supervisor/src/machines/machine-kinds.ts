@@ -104,9 +104,9 @@ function createServerMachine(context: MachineContext, record: ServerRecord): Mac
 /** The Postgres of a home. */
 class OwnPostgres implements Component, Database {
   url: string | undefined;
-  #onUrl: () => void = () => undefined;
+  readonly #hasUrl = Promise.withResolvers<void>();
   /** Resolves when {@link url} is known, which is before the slow steps of the start. */
-  readonly hasUrl = new Promise<void>((resolve) => (this.#onUrl = resolve));
+  readonly hasUrl = this.#hasUrl.promise;
   readonly #postgres = new Resource(
     (signal) => this.#open(signal),
     (server) => server.stop(),
@@ -135,7 +135,7 @@ class OwnPostgres implements Component, Database {
     // The services never create the folder for objects, because a missing folder can also mean that a file system is not mounted.
     await mkdir(join(home, 'objects'), { recursive: true, mode: 0o700 });
     const socketFolder = await openSocketFolder(dir);
-    const onUrl = (url: string): void => ((this.url = url), this.#onUrl());
+    const onUrl = (url: string): void => ((this.url = url), this.#hasUrl.resolve());
     const server = await startPostgres({ dir, socketFolder, ...createPostgresSearch(options.env), onUrl }, signal);
     return watchServer(home, 'postgres', server, watch);
   }

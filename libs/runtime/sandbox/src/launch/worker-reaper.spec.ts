@@ -29,8 +29,7 @@ describe('the reaper, as its executor uses it', () => {
 
   it('is killed if it does not exit', async () => {
     const clock = new FakeClock();
-    let onReady = (): void => undefined;
-    const ready = new Promise<void>((resolve) => (onReady = resolve));
+    const { promise: ready, resolve: onReady } = Promise.withResolvers<void>();
     const reaper = await startReaper(`${cgroupLine([], ['it does not exit'])}; exec sleep 300`, clock, () => onReady());
     await ready;
     const closed = reaper.close();
@@ -47,8 +46,7 @@ describe('the reaper, as its executor uses it', () => {
   });
 
   it('reports which resources are no longer limited, and the reason', async () => {
-    let onReason = (_: readonly string[]): void => undefined;
-    const reasons = new Promise<readonly string[]>((resolve) => (onReason = resolve));
+    const { promise: reasons, resolve: onReason } = Promise.withResolvers<readonly string[]>();
     const lines = [cgroupLine(['memory', 'processes'], []), cgroupLine(['memory'], ['processes: no room'])];
     const reaper = await startReaper(`${lines.join('; ')}; cat > /dev/null`, new FakeClock(), onReason);
     expect({ reasons: await reasons, cgroupLimits: reaper.cgroupLimits }).toEqual({
@@ -75,8 +73,7 @@ describe('the reaper, as its executor uses it', () => {
   it('applies the limits of a running worker again after it was replaced, before `limit` resolves', async () => {
     const requests = join(folder, 'requests');
     const dies = `[ -e ${requests} ] || { read -r watch; : > ${requests}; exit 1; }`;
-    let onReplaced = (): void => undefined;
-    const replaced = new Promise<void>((resolve) => (onReplaced = resolve));
+    const { promise: replaced, resolve: onReplaced } = Promise.withResolvers<void>();
     const text = `${dies}\n${cgroupLine([], ['this is the second reaper'])}\n${confirmLimits(requests)}`;
     const reaper = await startReaper(text, new FakeClock(), () => onReplaced());
     const limits = { memoryBytes: 1, processes: 1 };

@@ -26,8 +26,7 @@ async function look(language: ScriptText['language'], text: string) {
   const worker = await (isNode ? node : python).pool.acquire({ job: `job-${(jobs += 1)}`, generation: 1 });
   const script = { job: 'j', node: 'n', params: {}, language, filename: isNode ? 'job.mjs' : 'job.py', text };
   expect(await worker.runtime.load(script)).toBeUndefined();
-  let arrive = (): void => undefined;
-  const isHere = new Promise<void>((resolve) => (arrive = resolve));
+  const { promise: isHere, resolve: arrive } = Promise.withResolvers<void>();
   worker.onPrint = (_, printed) => printed.includes('here') && arrive();
   const work = { ...mapRange(0, 3), overlap };
   const ended = runPart(worker.runtime, work, { addOutput: () => arrive() });

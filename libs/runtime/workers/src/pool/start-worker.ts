@@ -94,8 +94,8 @@ function watchWorker(options: StartOptions, uid: number | null, { process, place
   reaper.watch({ pid, uid, folder: place.folder, mark: place.mark, limits: options.limits });
   let kept: Promise<void> | undefined;
   const keepFolder = (): (() => void) => {
-    let release!: () => void;
-    kept = new Promise((resolve) => (release = resolve));
+    const { promise, resolve: release } = Promise.withResolvers<void>();
+    kept = promise;
     return () => ((kept = undefined), release());
   };
   const ended = process.exited.then(() => reaper.end(pid, kept !== undefined));

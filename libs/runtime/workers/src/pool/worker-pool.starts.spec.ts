@@ -124,8 +124,7 @@ describe('a machine that cannot start workers', () => {
   });
 
   it('gives a job a worker that is already being started, and starts no other one', async () => {
-    let finishSecond = (): void => undefined;
-    const second = new Promise<void>((resolve) => (finishSecond = resolve));
+    const { promise: second, resolve: finishSecond } = Promise.withResolvers<void>();
     const launch: FakeStart['launcher']['launch'] = async (...args) => {
       const process = await start.launcher.launch(...args);
       if (launches === 2) await second;

@@ -22,8 +22,7 @@ export function lifecycleContract(bench: Bench): void {
     const responder = await bench().connect();
     await caller.subscribe('c.further', {}, async () => ({ payload: bytes('further') }));
     let release: () => void = () => undefined;
-    let resolveRunning: () => void = () => undefined;
-    const running = new Promise<void>((resolve) => (resolveRunning = resolve));
+    const { promise: running, resolve: resolveRunning } = Promise.withResolvers<void>();
     await responder.subscribe('c.drain', {}, async () => {
       resolveRunning();
       await new Promise<void>((resolve) => (release = resolve));

@@ -71,8 +71,7 @@ export function lockRules({ it, load }: StartHarness, scripts: RuntimeScripts): 
           },
         }).then(({ lines }) => resolveLines(lines));
       });
-      let resolveLines: (lines: string[]) => void = () => undefined;
-      const lines = new Promise<string[]>((resolve) => (resolveLines = resolve));
+      const { promise: lines, resolve: resolveLines } = Promise.withResolvers<string[]>();
       await asked;
       expect(worker.waitsForUs).toBe(true);
       give({ fence: 9 });

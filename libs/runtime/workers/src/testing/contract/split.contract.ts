@@ -49,8 +49,7 @@ export function splitRules({ it, load }: StartHarness, scripts: RuntimeScripts):
 
     it('sends an item while the script works on the next one', async () => {
       const { worker } = await load(scripts.splitsSlowly);
-      let receive: () => void = () => undefined;
-      const received = new Promise<void>((resolve) => (receive = resolve));
+      const { promise: received, resolve: receive } = Promise.withResolvers<void>();
       const sent: string[] = [];
       const { end } = await runPart(worker, splitWork(), {
         addBlock: async (_, lines) => {
