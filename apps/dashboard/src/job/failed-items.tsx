@@ -5,10 +5,10 @@ import { client, toSessionUrl } from '../api.js';
 import { formatNumber } from '../format.js';
 import { Button, Failed, Loading } from '../ui/panel.js';
 import ui from '../ui/ui.module.css';
-import { DataTable, NumberingNote } from './data-table.js';
+import { DataTable, NumberingNote } from '../ui/data-table.js';
 import styles from './job.module.css';
 import { readLines } from '../live/read-lines.js';
-import { toFailureCells } from './result-table.js';
+import { toFailureCells } from '../result-table.js';
 
 /** Maximum number of items in the table. The download contains all of them. */
 const shownMax = 100;

@@ -2,7 +2,7 @@ import type { NodeStatistics, JobRow, JobView, PartView, Report } from '@das/con
 import { type Filters, matchesPartView } from './filters.js';
 import { describeJob, formatCommand } from './describe-job.js';
 import { describeCause, listMachineRows } from './describe-node-statistics.js';
-import { toFailureCells, toItemTable, toTable } from './result-table.js';
+import { toFailureCells, toItemTable, toTable } from '../result-table.js';
 import { describeSpeedUp, roundParts, toShareRows } from './shares.js';
 
 const sum = (values: readonly string[]): number => values.reduce((total, text) => total + 10 * parseFloat(text), 0);

@@ -3,7 +3,7 @@ import { useQuery } from '@tanstack/react-query';
 import { client } from '../api.js';
 import { hasEnded } from '../live/use-job.js';
 import { Panel } from '../ui/panel.js';
-import { DataTable } from './data-table.js';
+import { DataTable } from '../ui/data-table.js';
 import { describeCause, listMachineRows } from './describe-node-statistics.js';
 import styles from './report.module.css';
 

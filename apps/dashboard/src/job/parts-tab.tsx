@@ -6,7 +6,7 @@ import { formatCount, formatNumber, formatShortTime } from '../format.js';
 import { hasEnded } from '../live/use-job.js';
 import { Button, Failed, Loading, Panel } from '../ui/panel.js';
 import ui from '../ui/ui.module.css';
-import { DataTable } from './data-table.js';
+import { DataTable } from '../ui/data-table.js';
 import { FilterFields, useFilters } from './filter-fields.js';
 import { isFiltered, matchesPartView, type Filters } from './filters.js';
 import styles from './job.module.css';

@@ -6,10 +6,10 @@ import { client, toSessionUrl } from '../api.js';
 import { formatCount } from '../format.js';
 import { Button, Failed, Loading, Panel } from '../ui/panel.js';
 import ui from '../ui/ui.module.css';
-import { DataTable, NumberingNote } from './data-table.js';
+import { DataTable, NumberingNote } from '../ui/data-table.js';
 import styles from './job.module.css';
 import { type Lines, readLines } from '../live/read-lines.js';
-import { type ResultTable, toItemTable, toTable } from './result-table.js';
+import { type ResultTable, toItemTable, toTable } from '../result-table.js';
 import { hasEnded } from '../live/use-job.js';
 
 const shownMax = 1_000;

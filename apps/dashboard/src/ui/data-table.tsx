@@ -1,6 +1,6 @@
 import type { ReactNode } from 'react';
-import ui from '../ui/ui.module.css';
-import styles from './job.module.css';
+import ui from './ui.module.css';
+import styles from './data-table.module.css';
 
 interface Props {
   /** Describes the table for screen readers. */

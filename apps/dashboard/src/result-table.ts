@@ -1,5 +1,5 @@
 import { tryOr } from '@das/kernel';
-import { parseExactJson } from '../exact-json.js';
+import { parseExactJson } from './exact-json.js';
 
 const columnsMax = 30;
 
