@@ -99,7 +99,7 @@ describe('a file', () => {
   it.each([
     ['{\n"rows":[]}', 'x.json: one JSON object'],
     ['\0', 'x.json is not text'],
-    [Buffer.from('KLUv/SQTmQAA', 'base64'), 'compressed with zstd'],
+    [Buffer.from('KLUv/SQTmQAA', 'base64'), 'zstd data of x.json is damaged'],
     ['[1,', 'x.json: the JSON array is incomplete'],
   ])('is rejected if it has no items: %j', async (input, message) => {
     const fault = { code: 'INPUT_FORMAT', message: expect.stringContaining(message), details: { field: 'input' } };
