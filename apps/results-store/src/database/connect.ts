@@ -4,7 +4,6 @@ import { type Clock, getErrorMessage } from '@das/kernel';
 import { type Logger, StartError, createStartWait } from '@das/platform';
 import {
   DatabaseClient,
-  type Migration,
   findConnectHint,
   migrations,
   migrationsTable,
@@ -13,11 +12,11 @@ import {
   storeApplication,
 } from '@das/store-core/database';
 import pg, { type Pool, type PoolConfig } from 'pg';
-import { DataSource, MigrationExecutor, type MigrationInterface, type QueryRunner } from 'typeorm';
+import { DataSource } from 'typeorm';
 import type { StoreConfig } from '../config.js';
 import { entities } from '../entities.js';
 import { getErrorCode } from './database-fault.js';
-import { checkMigrations, checkNoRestore } from './migration-checks.js';
+import { migrate, toMigrationClass } from './migrate.js';
 import { checkSessionIsDirect, explainRefusedSettings } from './pooler-checks.js';
 import { PrimaryPool } from './primary-pool.js';
 
@@ -41,8 +40,6 @@ const lookMs = 500;
 const silenceMs = statementTimeoutMs + 2_000;
 /** Idle time in milliseconds after which TCP keep-alive starts. */
 const keepAliveAfterMs = 5_000;
-/** Advisory lock that store instances hold while they migrate the database. No other program uses it. */
-const migrationLock = 0x646173;
 /** The SQLSTATE of a table that exists already. */
 const duplicateTable = '42P07';
 
@@ -100,18 +97,20 @@ export async function connectDatabase(
         ? new PrimaryPool(settings, hosts, clock, log)
         : new pg.Pool({ ...settings, connectionString: config.DAS_DATABASE_URL });
     const dataSource = createDataSource(pool, log);
+    let action: StartAction = 'connect';
     try {
       if (pool instanceof PrimaryPool) await pool.findPrimary();
       await checkSessionIsDirect(pool);
       await dataSource.initialize();
-      await migrate(dataSource);
+      action = 'migrate';
+      await migrate(dataSource, clock, log);
       if (pool instanceof PrimaryPool) await followFile(pool, config);
       return { dataSource, pool };
     } catch (thrown) {
       await (dataSource.isInitialized ? dataSource.destroy() : endPool(pool)).catch(() => undefined);
       const final = thrown instanceof StartError ? thrown : explainRefusedSettings(thrown);
       if (final) throw final;
-      const error = createStartError(config, thrown);
+      const error = createStartError(config, thrown, action);
       if (!canRetry(thrown) || !(await wait(error.message))) throw error;
     }
   }
@@ -160,52 +159,23 @@ export function createDataSource(pool: Pool, log: Pick<Logger, 'warn'>): DataSou
   });
 }
 
-const toMigrationClass = ({ name, statements }: Migration) =>
-  class implements MigrationInterface {
-    readonly name = name;
-    async up(runner: QueryRunner): Promise<void> {
-      for (const statement of statements) await runner.query(statement);
-      await runner.query('insert into migration_versions values ($1, $2)', [name, softwareVersion]);
-    }
-    async down(runner: QueryRunner): Promise<void> {
-      const tables = statements.flatMap((statement) => /^create table (\w+)/.exec(statement)?.[1] ?? []);
-      // The views of later migrations go with their tables.
-      if (tables.length > 0) await runner.query(`drop table ${tables.join()} cascade`);
-    }
-  };
-
 /** Closes the pool, unless TypeORM has already closed it after a failed start. */
 async function endPool(pool: Pool): Promise<void> {
   if (!pool.ending) await pool.end();
 }
 
-async function migrate(dataSource: DataSource): Promise<void> {
-  const runner = dataSource.createQueryRunner();
-  try {
-    await runner.query('select pg_advisory_lock($1)', [migrationLock]);
-    try {
-      await checkNoRestore(runner);
-      const executed = await new MigrationExecutor(dataSource, runner).getExecutedMigrations();
-      await checkMigrations(executed, runner);
-      await dataSource.runMigrations({ transaction: 'all' });
-    } finally {
-      await runner.query('select pg_advisory_unlock($1)', [migrationLock]);
-    }
-  } finally {
-    await runner.release();
-  }
-}
-
-/** Returns false for errors that a retry cannot fix, such as a wrong password or a missing database. A migration can deadlock with running nodes. */
+/** Returns false for errors that a retry cannot fix, such as a wrong password or a missing database. */
 const canRetry = (thrown: unknown): boolean =>
   listErrors(thrown).some(
-    (error) => !findConnectHint(error) && /^(E[A-Z]+|25P03|57P0\d|53300|40P01|08.*|XX.*|)$/.test(getErrorCode(error)),
+    (error) => !findConnectHint(error) && /^(E[A-Z]+|25P03|57P0\d|53300|08.*|XX.*|)$/.test(getErrorCode(error)),
   );
 
 /** Returns the error of each server or address. */
 const listErrors = (thrown: unknown): unknown[] => (thrown instanceof AggregateError ? thrown.errors : [thrown]);
 
-function createStartError(config: StoreConfig, thrown: unknown): StartError {
+type StartAction = 'connect' | 'migrate';
+
+function createStartError(config: StoreConfig, thrown: unknown, action: StartAction): StartError {
   const servers = parseHosts(config.DAS_DATABASE_URL).map(({ where }) => where);
   const where = `${servers.join(', ')}/${parseDatabaseName(config.DAS_DATABASE_URL)}`;
   if (getErrorCode(thrown) === duplicateTable)
@@ -215,6 +185,13 @@ function createStartError(config: StoreConfig, thrown: unknown): StartError {
     });
   const cause =
     getErrorMessage(thrown) || (thrown instanceof AggregateError ? getErrorMessage(thrown.errors[0]) : 'no reply');
+  if (action === 'migrate')
+    return new StartError(`cannot migrate the database ${where}: ${cause.split('\n')[0]}`, {
+      cause: thrown,
+      hint:
+        listErrors(thrown).map(findConnectHint).find(Boolean) ??
+        'nothing was changed; remove the cause, and start again',
+    });
   return new StartError(`cannot connect to Postgres at ${where}: ${cause.split('\n')[0]}`, {
     cause: thrown,
     hint:
