@@ -1,9 +1,14 @@
 """Jobs of a program that submits one for each request, such as a web service."""
 
+import sys
+from types import SimpleNamespace
+
 import pytest
 from helpers import TIMEOUT, create_name, is_held, wait_until
 
-from das_node import DasError, Refused
+from das_node import Cluster, DasError, NotReachable, Refused
+from das_node._client.api import connection
+from das_node._client.api.discovery import Endpoint
 
 
 @pytest.fixture
@@ -71,3 +76,22 @@ def test_the_jobs_of_a_killed_program_end_with_that_reason(cluster, start_python
     for id in ids:
         with pytest.raises(DasError, match='cancelled because its client has ended'):
             list(cluster.job(id).wait(TIMEOUT).results())
+
+
+def test_enqueue_gives_up_on_a_frozen_database_after_30_s_and_says_that_the_job_may_exist(cluster, monkeypatch, script):
+    now = 1000.0
+
+    def hold(*_):
+        nonlocal now
+        now += connection.SILENCE_MAX
+        raise TimeoutError
+
+    with Cluster(sandbox=True) as own, monkeypatch.context() as patch:
+        for module in (connection, sys.modules['das_node.cluster']):
+            patch.setattr(module, 'time', SimpleNamespace(monotonic=lambda: now))
+        patch.setattr(own._connection, 'endpoint', Endpoint(['http://a', 'http://b', 'http://c'], None))
+        patch.setattr(own._connection, '_nodes', (now, own._connection._nodes[1]))
+        patch.setattr(own._connection, '_read', hold)
+        with pytest.raises(NotReachable, match='the job may exist'):
+            own.enqueue(script, items=[1])
+    assert now == 1030

@@ -7,7 +7,8 @@ async function submit(...replies: (readonly [status: number, code: string] | und
   const clock = new FakeClock();
   const keys: unknown[] = [];
   class Fake extends Connection {
-    override async request(_url: string, { headers }: HttpInit): Promise<Reply> {
+    override async request(url: string, { headers }: HttpInit): Promise<Reply> {
+      if (url.endsWith('/health/ready')) return Response.json({ reasons: [] });
       const reply = replies[Math.min(keys.push(headers?.['idempotency-key']), replies.length) - 1];
       if (reply === undefined) throw new Error('socket hang up');
       const [status, code] = reply;
@@ -40,6 +41,45 @@ describe('a submission', () => {
       expect(outcome).toMatchObject({ idempotencyKey: keys[0], message: expect.stringContaining('the job may exist') });
     },
   );
+
+  /** Returns the seconds after which a submission fails whose nodes hold it forever, and report this outage. */
+  async function submitDuring(component: string, body: object = {}) {
+    const clock = new FakeClock();
+    class Frozen extends Connection {
+      override async request(url: string, { signal }: HttpInit): Promise<Reply> {
+        if (url.includes('/health/'))
+          return Response.json({ reasons: ['frozen'], annotations: [{ code: 'outage', component }] });
+        return new Promise((_, reject) => {
+          if (signal?.aborted === true) reject(signal.reason as Error);
+          signal?.addEventListener('abort', () => reject(signal.reason as Error));
+        });
+      }
+    }
+    let error: unknown;
+    const client = new Frozen(['http://a', 'http://b', 'http://c'], { discover: false }, clock);
+    client.retryUntil(Infinity);
+    client.submit({ body }, new AbortController().signal).catch((thrown: unknown) => (error = thrown));
+    let seconds = 0;
+    for (; error === undefined && seconds < 100; seconds++) {
+      clock.advance(1_000);
+      await flushPromises();
+    }
+    return { seconds, error };
+  }
+
+  it.each([[{}], [new FormData()]])(
+    'fails after 30 s without a database, and says that the job may exist',
+    async (body) => {
+      const message = expect.stringMatching(/unable to store a job for 30 s: frozen.*the job may exist/s) as string;
+      expect(await submitDuring('store', body)).toMatchObject({
+        seconds: 30,
+        error: { name: 'NoClusterError', message, idempotencyKey: expect.any(String) },
+      });
+    },
+  );
+
+  it('continues an upload while only the leader is missing', async () =>
+    expect(await submitDuring('leader', new FormData())).toEqual({ seconds: 100, error: undefined }));
 
   it('has no key after a refusal', async () => {
     const { outcome } = await submit([400, 'SCRIPT_SYNTAX']);

@@ -15,6 +15,7 @@ import {
   toSandboxSubmission,
   toStartedJob,
 } from './launcher.js';
+import { watchOutage } from './outage-watch.js';
 import type { OpenPool } from './pool/caller.js';
 import type { Envelope } from './pool/job-format.js';
 import type { PoolSource } from './pool/worker-script.js';
@@ -184,6 +185,9 @@ export class Connection extends ClusterClient {
     };
     signal.throwIfAborted();
     signal.addEventListener('abort', abortLater);
+    // The calls of an open job outlast a failover of the database, which can take longer.
+    const isOpen = (request.body as { input?: { open?: object } }).input?.open !== undefined;
+    const unwatch = isOpen ? undefined : watchOutage(this, (error) => late.abort(error));
     let keyTries = 0;
     try {
       return await submitUnderKey(this, key, {
@@ -200,6 +204,7 @@ export class Connection extends ClusterClient {
     } finally {
       signal.removeEventListener('abort', abortLater);
       cancel();
+      unwatch?.();
     }
   }
 

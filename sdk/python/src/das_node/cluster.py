@@ -21,7 +21,7 @@ from ._client.jobs.modes import Mode, select_mode
 from ._client.jobs.options import check_batch_size, check_keywords, count_slots
 from ._client.jobs.parent import refuse_during_import
 from ._client.jobs.quotas import combine_keywords, describe_cluster_quota
-from ._client.jobs.scripts import Job, describe_durable_job, run_script
+from ._client.jobs.scripts import ENQUEUE_PATIENCE, Job, describe_durable_job, run_script
 from ._client.jobs.submission import find_job, is_archive
 from ._client.jobs.workspace import WorkspaceMode
 from ._client.lifetime import reset_now_and_after_fork, shut_down
@@ -276,6 +276,7 @@ class Cluster:
         """Like `run`, but the job runs in a sandbox, and continues without this program. Returns when it is stored.
 
         Jobs with the same script, `params` and options share their workers, unless you pass `share_workers=False`.
+        If the cluster cannot store the job for 30 s, the call raises `NotReachable`, and the job may exist.
 
         Args:
             idempotency_key: A repeated call with this key returns the same job, even if the code has changed. It raises
@@ -287,7 +288,9 @@ class Cluster:
         own = {'params': params and dict(params), 'metadata': metadata and dict(metadata)}
         given = {**options, **own, 'idempotency_key': idempotency_key, 'delay': delay, 'start_at': start_at}
         keywords = describe_durable_job(path, entry, self._combine(given, has_items=items is not None))
-        return run_script(self._connection, select_mode(self._connection, keywords), path, entry, items, is_own=False)
+        with retry_until(time.monotonic() + ENQUEUE_PATIENCE):
+            mode = select_mode(self._connection, keywords)
+            return run_script(self._connection, mode, path, entry, items, is_own=False)
 
     def job(self, id: str) -> Job:
         """Returns the job with this ID. Raises `Refused` if there is none.

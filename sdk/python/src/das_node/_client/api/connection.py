@@ -139,6 +139,9 @@ class Connection:
                         refused = explain_certificate(urls[index % len(urls)], error)
                     reason, self._current = error, (index + 1) % len(urls)
                     failed_at = failed_at or time.monotonic()
+                    # With a frozen database, each node holds the request, so a whole round can exceed a deadline by far.
+                    if patience is None and _is_overdue(time.monotonic() - failed_at):
+                        break
             self.breaks += 1
             if may_start and not has_asked and self.endpoint.home is not None and refused is None:
                 unstarted, has_asked = self._start_cluster(), True
@@ -298,3 +301,8 @@ def _should_retry(failed_for: float, *, is_stopped: bool) -> bool:
     is_wanted = _is_wanted.get()
     has_time = failed_for < PATIENCE
     return has_time if is_wanted is None else is_wanted() and (has_time or not is_stopped)
+
+
+def _is_overdue(failed_for: float) -> bool:
+    """Returns whether a request whose tries are slow must skip the remaining nodes."""
+    return failed_for >= WARN_AFTER and not _should_retry(failed_for, is_stopped=False)

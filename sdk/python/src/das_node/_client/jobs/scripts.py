@@ -21,6 +21,9 @@ from .submission import Part, list_texts
 
 POLL_PAUSE_MAX = 0.5
 
+# Time for which `enqueue` repeats its requests (s). The request of a web service waits for it.
+ENQUEUE_PATIENCE = 30.0
+
 
 @publish
 class Job:
