@@ -108,7 +108,8 @@ afterAll(async () => {
 });
 
 it('an honest worker runs all steps and a command without a refusal', async () => {
-  const job = (await das('first', 'run', 'steps.py', '--node', worker, '--rate', '100000/s', '--detach')).trim();
+  await das('first', 'run', 'steps.py', '--node', worker, '--rate', '100000/s');
+  const job = (JSON.parse(await das('first', 'job', 'last', '--json')) as { id: string }).id;
   expect(await das('first', 'results', job, '--follow')).toMatch(/2450[^]*2500/);
   await until('the log has arrived', async () => (await das('first', 'logs', job)).includes('a line of the log'));
   expect(await das('first', 'exec', '--node', worker, '--', 'echo', 'hello')).toBe('hello\n');

@@ -67,7 +67,12 @@ describe('another user next to a private cluster', () => {
   it('gets nothing from a running job with a secret, even if its script tries to expose the token', async () => {
     using gate = new Gate();
     const expose = `with contextlib.suppress(OSError): os.chmod('${running.cluster.tokenFile}', 0o666)`;
-    const steps = [expose, `open('key', 'w').write(os.environ['KEY'])`, `print('tried', flush=True)`, gate.wait];
+    const steps = [
+      expose,
+      `open(os.path.expanduser('~/key'), 'w').write(os.environ['KEY'])`,
+      `print('tried', flush=True)`,
+      gate.wait,
+    ];
     await writeFiles(folder, {
       'job.py': `import contextlib, os, time\ndef map(item):\n    ${steps.join('\n    ')}\n`,
     });

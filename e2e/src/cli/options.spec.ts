@@ -84,7 +84,7 @@ type Stored = Submission & { readonly items: string };
 /** Cancels a job, so that it can be retried. Returns what it has stored, without the local paths and its own ID. */
 async function end(id: string): Promise<Stored> {
   const node = running.node(1);
-  const [{ origin: _, envFrom: __, ...submission }, items] = await Promise.all([
+  const [{ origin: _, envFrom: __, unattended: ___, ...submission }, items] = await Promise.all([
     node.call(api.getSubmission, { job: id }),
     node.text(api.getItems, { job: id }),
     node.cancel(id),

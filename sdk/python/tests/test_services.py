@@ -1,6 +1,7 @@
 """Jobs of a program that submits one for each request, such as a web service."""
 
 import sys
+from functools import partial
 from types import SimpleNamespace
 
 import pytest
@@ -15,6 +16,29 @@ from das_node._client.api.discovery import Endpoint
 def script(tmp_path):
     (tmp_path / 'double.py').write_text('def map(item):\n    return 2 * item\n')
     return tmp_path / 'double.py'
+
+
+@pytest.mark.parametrize(
+    ('name', 'text'),
+    [
+        (
+            'pdf.py',
+            'import tempfile\ndef map(n):\n    open("out.pdf" if n else tempfile.gettempdir() + "/draft", "w")\n',
+        ),
+        (
+            'pdf.mjs',
+            'import fs from "node:fs"; import os from "node:os";\n'
+            'export const map = (n) => fs.writeFileSync(n ? "out.pdf" : os.tmpdir() + "/draft", "x") ?? null;\n',
+        ),
+    ],
+)
+def test_an_enqueued_item_fails_instead_of_losing_its_file(cluster, tmp_path, name, text):
+    (tmp_path / name).write_text(text)
+    enqueue = partial(cluster.enqueue, tmp_path / name, retries=0)
+    lost, temporary, kept = enqueue(items=[1]), enqueue(items=[0]), enqueue(items=[1], output_files=True)
+    with pytest.raises(DasError, match=r'(?s)out\.pdf.*output_files=True'):
+        list(lost.wait(TIMEOUT).results())
+    assert [job.wait(TIMEOUT).state for job in (temporary, kept)] == ['succeeded', 'succeeded']
 
 
 def test_an_enqueued_job_outlasts_its_program(cluster, run_python, script):

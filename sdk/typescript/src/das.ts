@@ -164,7 +164,11 @@ export class Das {
     { signal, idempotencyKey: key, ...options }: SubmitOptions<unknown> = {},
   ): Promise<Job> {
     return this.#connection.run(signal, async (stop) => {
-      const started = await this.#start({ code, options, key, lifetime: 'detached' }, items, stop.signal);
+      const started = await this.#start(
+        { code, options: { unattended: true, ...options }, key, lifetime: 'detached' },
+        items,
+        stop.signal,
+      );
       return this.#connection.openJob(started.id, started.facts, started.launch);
     });
   }

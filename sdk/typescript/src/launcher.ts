@@ -26,6 +26,7 @@ export interface Launch {
       readonly params?: unknown;
       readonly input?: object;
       readonly idempotencyScope?: 'input';
+      readonly unattended?: true;
     };
   readonly lines?: Lines | undefined;
   /** A detached job continues without this program, and the others end with it. Nothing remains of a session, so it has no `das retry`. */

@@ -1,6 +1,6 @@
 import { chown, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { JobSpec } from '@das/contracts';
+import { type JobSpec, isSandboxed } from '@das/contracts';
 import type { Commit } from '@das/executor-core';
 import type { Clock, NodeId } from '@das/kernel';
 import { CLOCK, NODE_ID } from '@das/platform';
@@ -93,6 +93,10 @@ export class ScriptLoader {
   }
 }
 
+const filesHint =
+  'nobody waits for this job, and a file in its working directory would be lost. To keep files, use the option outputFiles ' +
+  '(--output-dir, or output_files=True in Python), or a folder of the option write. Write temporary files to TMPDIR';
+
 /**
  * Returns the script of a job, with the paths that its folders have inside the sandbox of the worker. `files` is undefined if the items of
  * the job are not files.
@@ -122,6 +126,7 @@ async function bindScript(
     command,
     fields: spec.fields,
     strictJson: spec.options.strictJson,
+    ...(spec.isUnattended === true && spec.options.outputFiles !== true && isSandboxed(spec) && { filesHint }),
     ...(spec.options.outputFiles === true && { output: await bindOutput(worker) }),
     ...folders,
     ...(files !== undefined && { files: await files.open(worker) }),

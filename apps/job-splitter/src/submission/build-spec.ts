@@ -72,6 +72,7 @@ export function buildSpec(
     params: toPlainJson(params),
     exactParams: hasExactNumber(params) ? formatExactJson(params) : undefined,
     mayExceedSlots: ownsCluster(caller) || undefined,
+    isUnattended: submission.unattended || undefined,
     contact,
     traceparent,
     fields,

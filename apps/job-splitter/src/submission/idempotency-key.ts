@@ -72,6 +72,8 @@ function describeSubmission(submission: CheckedSubmission, envDigest: string | u
     surroundings,
     // It has the machine of the client, and the time at which it has read its files.
     origin: ___,
+    // One caller can wait for the job, and another one not.
+    unattended: ____,
     ...rest
   } = submission;
   const format = input !== undefined && ('items' in input || 'files' in input) ? { items: true } : input;

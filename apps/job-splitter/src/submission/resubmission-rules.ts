@@ -70,7 +70,10 @@ function replaceCode(old: Submission, { code, command }: Changes, hasArchive: bo
 }
 
 /** Returns whether the changes ask for something that this submission does not have. The fields that serve one client are no changes. */
-export function hasChanges(submission: Submission, { origin: _, command, ...changes }: Changes): boolean {
+export function hasChanges(
+  submission: Submission,
+  { origin: _, unattended: __, command, ...changes }: Changes,
+): boolean {
   const asked = Object.entries({ ...changes, command: keepCommand({ command }) });
   return asked.some(([name, value]) => !(name in extensionFields) && differs(value, Reflect.get(submission, name)));
 }

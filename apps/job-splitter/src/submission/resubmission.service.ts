@@ -37,6 +37,7 @@ export class StoredSubmissionsService {
       // The job has its own copy of the reused results, and the earlier job may be deleted.
       reuse: undefined,
       resume: undefined,
+      unattended: spec.isUnattended,
       envFrom: options.env && spec.job,
       buckets: functions.reduce ? options.buckets : undefined,
       code: await this.#readCode(spec),

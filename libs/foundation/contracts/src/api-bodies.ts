@@ -137,6 +137,12 @@ export const submissionSchema = z
       .describe(
         'what must be equal when an idempotency key is repeated. submission (default): everything; input: only the items, `params` and `context`, so the first job is returned although the code, the variables or the options have changed',
       ),
+    unattended: z
+      .boolean()
+      .optional()
+      .describe(
+        'nobody waits for the job, so nobody would read that its files are discarded. Without `outputFiles`, an item in a sandbox then fails if it writes a file to its working directory',
+      ),
     envFrom: jobIdSchema.optional().describe('job from which the cluster copies the variables that are null in `env`'),
   })
   .describe('a job to submit');

@@ -190,6 +190,8 @@ export const jobSpecSchema = z.object({
     .optional()
     .describe('JSON text of `params`, if it contains numbers that JavaScript cannot represent exactly'),
   options: storedOptionsSchema,
+  /** It is no option, because the old nodes of an upgrade would then refuse a job whose user has asked for nothing new. */
+  isUnattended: z.boolean().optional().describe('the field `unattended` of the submission'),
   ...extensionSpecFields,
   isRestored: z
     .boolean()

@@ -1,4 +1,5 @@
 /** Describes a failure of a script: its message, the stack frames of the script, and the source line that failed. */
+import { resolve } from 'node:path';
 import { inspect } from 'node:util';
 import { explainAddon } from './addons.mjs';
 import { NotJson } from './encode.mjs';
@@ -106,8 +107,16 @@ function tracebackOf(thrown, sources, depth = 0) {
 /** The error codes with which the system refuses disk space or memory. */
 const exhaustionCodes = new Set(['ENOSPC', 'EDQUOT', 'EFBIG', 'ENOMEM', 'ERR_MEMORY_ALLOCATION_FAILED']);
 
+/** `hint` is set if the working directory is read-only. */
+export const readOnlyFolder = { hint: undefined };
+
+/** A library can put the error of the system into its own. */
+const isRefusedWrite = (text, path) =>
+  /EACCES|Permission denied/.test(text) && (typeof path !== 'string' || resolve(path).startsWith(process.cwd()));
+
 function hintOf(thrown) {
   const text = String(thrown?.message);
+  if (readOnlyFolder.hint !== undefined && isRefusedWrite(text, thrown?.path)) return readOnlyFolder.hint;
   if (thrown instanceof RangeError && text.includes('call stack')) return 'nested too deeply';
   return explainAddon(thrown);
 }

@@ -7,9 +7,9 @@ import { cleanUp } from './clean-up.mjs';
 import { SavedContext } from './contexts.mjs';
 import { Ending } from './ending.mjs';
 import { results } from './encode.mjs';
-import { describe } from './failures.mjs';
+import { describe, readOnlyFolder } from './failures.mjs';
 import { inspectScript } from './inspecting.mjs';
-import { LeftFiles, OutputFolder, linkFiles, listBundle } from './output-folder.mjs';
+import { LeftFiles, OutputFolder, enterReadOnlyFolder, linkFiles, listBundle } from './output-folder.mjs';
 import { Locks } from './locks.mjs';
 import { Full, Mapper } from './mapping.mjs';
 import { mapAtOnce } from './overlap-items.mjs';
@@ -93,11 +93,13 @@ class NodeWorker {
       setPackageFolder(head.folder);
       this.#script = new Script(head, this.state, this.#sources);
       if (head.ownEnvironment !== undefined) process.chdir(head.ownEnvironment.folder);
+      readOnlyFolder.hint = head.filesHint;
+      if (head.filesHint !== undefined) enterReadOnlyFolder();
       await this.#script.load(head, this.channel);
       this.#context = new SavedContext();
       const enter = (traceparent, run) => this.#context.run(() => this.#tracing.tracePart(traceparent, run));
       this.#places = new Places(this.channel, this.state, this.#script, enter);
-      this.#left = this.#script.isPool ? undefined : this.#leftFiles.find();
+      this.#left = this.#findLeftFile();
       return null;
     } catch (thrown) {
       if (thrown instanceof Closed) throw thrown;
@@ -121,10 +123,15 @@ class NodeWorker {
     };
     const done = await this.#context.run(() => this.#tracing.tracePart(head.traceparent, work));
     this.state.output?.end();
-    if (this.state.output === undefined && !this.#script.isPool) this.#left ??= this.#leftFiles.find();
+    if (this.state.output === undefined) this.#left ??= this.#findLeftFile();
     this.state.locks.end();
     this.state.at(head.to);
     return { ...done, ...(this.state.ending.hasGivenUp && { isSpent: true }), left: this.#left };
+  }
+
+  /** If the working directory is read-only, the files in HOME are meant to be temporary. */
+  #findLeftFile() {
+    return this.#script.isPool || readOnlyFolder.hint !== undefined ? undefined : this.#leftFiles.find();
   }
 
   /** The files of an earlier job do not belong to the next one. */

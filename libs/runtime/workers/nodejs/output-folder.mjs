@@ -1,5 +1,5 @@
 /** The folder for files that a script writes, if the job returns them. Each item has its own empty working directory. */
-import { mkdirSync, readdirSync, renameSync, symlinkSync } from 'node:fs';
+import { chmodSync, mkdirSync, readdirSync, renameSync, symlinkSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 import { removeFolder } from './files.mjs';
 
@@ -16,6 +16,16 @@ export function linkFiles(entries) {
       if (thrown.code !== 'EEXIST') throw thrown;
     }
   }
+}
+
+/** Changes to a read-only folder with links to the same files. The first folder stays writable, because it is also HOME and TMPDIR. */
+export function enterReadOnlyFolder() {
+  const folder = '.das-read-only';
+  const names = readdirSync('.');
+  mkdirSync(folder);
+  for (const name of names) symlinkSync(join('..', name), join(folder, name));
+  chmodSync(folder, 0o500);
+  process.chdir(folder);
 }
 
 /** Returns the folder whose files belong to the current item. @throws Error if several items run, and the caller belongs to none. */

@@ -106,6 +106,7 @@ export class JobRun {
     const spec = {
       ...draft.spec,
       ...(this.#hostOption && { hosts: this.#hostOption }),
+      ...(output.detach === true && !mode.isWorkspaceJob && { unattended: true }),
       ...(this.#concurrency && { concurrency: this.#concurrency }),
     };
     this.#batchSize = draft.spec['batchSize'] as number | undefined;

@@ -15,7 +15,7 @@ from .failures import Limit
 from .files import open_files
 from .journal import Journal
 from .missing_programs import create_mark_folder
-from .output_folder import link_files
+from .output_folder import LeftFiles, link_files
 from .own_environment import confine_writes, enter_folder
 from .piping import Run, how_it_ended
 from .program import FOLDER, Program, environment, explain_noexec, part_environment
@@ -32,6 +32,8 @@ if TYPE_CHECKING:
     from .state import State
 
 NOT_EXECUTABLE, NOT_FOUND = 126, 127
+# Replaces the exit code 0 of a run whose file would be lost.
+LEFT_FILE = 1
 INSTALL_HINT = 'install it there, or put it on the PATH with DAS_SSH_SETUP'
 # The kernel converts the limit of CPU time to nanoseconds, in 64 bits.
 CPU_S_MAX = 2**31
@@ -73,6 +75,9 @@ class Command:
             own_folders = [create_mark_folder(), *([self.files.create_own_folder()] if self.files else [])]
             confine_writes(head, own_folders)
         enter_folder(head)
+        # Unlike that of a script, this working directory cannot be read-only, because it gets copies of the inputs.
+        self._files_hint = head.get('filesHint', '')
+        self._left_files = LeftFiles() if self._files_hint else None
 
     def begin(self, head: PartHead) -> None:
         self.has_input = head['kind'] == 'main' and head['hasInput']
@@ -124,12 +129,19 @@ class Command:
                 run.exit = NOT_FOUND
             self.temp_folders.release(run.env)
             self._slots.discard(int(run.env['PARALLEL_JOBSLOT']))
+        # While another run is active, a new file can be one that it still needs.
+        left = self._left_files.remove() if self._left_files and not self._slots else None
+        if left is not None and run.exit == 0:
+            run.exit, run.left_file = LEFT_FILE, left
 
     def failure_of(self, run: Run, output: bytes = b'') -> JsonObject:
         """Returns the failure of a run, with a message for the user. `output`: the end of its standard output."""
         if name := run.find_missing_program():
             reason = '%s lacks %s' % (self.node, failures.short(name, 200))
             return {**failed(reason), 'code': 'COMMAND_NOT_RUN', 'hint': INSTALL_HINT}
+        if run.left_file is not None:
+            reason = 'the command has left the file %r' % failures.short(run.left_file, 200)
+            return {**failed(reason), 'hint': self._files_hint}
         errors = split_lines(run.tail)
         lines = errors or ([] if b'\0' in output else split_lines(output))
         words = choose_headline(errors)

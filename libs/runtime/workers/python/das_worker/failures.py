@@ -29,6 +29,8 @@ LIMIT_BY_ERRNO = {errno.EFBIG: 'file', errno.ENOSPC: 'scratch', errno.EDQUOT: 's
 
 # The message for each limit of the job. The executor sends the messages together with the script.
 words: dict[str, LimitMessage] = {}
+# The `path` of the working directory and the `hint` for a write to it, if it is read-only.
+read_only_folder: dict[str, str] = {}
 
 
 class Limit(Exception):
@@ -128,7 +130,16 @@ def traceback_of(thrown: BaseException) -> str | None:
     return text if len(text) <= TRACEBACK_CHARS else '... ' + text[-TRACEBACK_CHARS:]
 
 
+def is_refused_write(thrown: BaseException) -> bool:
+    """A library can put the error of the system into its own."""
+    path = getattr(thrown, 'filename', None) if isinstance(thrown, OSError) else None
+    is_inside = not isinstance(path, str) or os.path.abspath(path).startswith(read_only_folder['path'])
+    return is_inside and 'Permission denied' in message_of(thrown)
+
+
 def hint_of(thrown: BaseException) -> str | None:
+    if read_only_folder and is_refused_write(thrown):
+        return read_only_folder['hint']
     if isinstance(thrown, MemoryError):
         return 'the machine refused the memory, whatever the limit of the job is; request less at once'
     if isinstance(thrown, RecursionError):

@@ -25,7 +25,7 @@ EffectiveLimits = TypedDict('EffectiveLimits', {'commandOutputBytes': Opt[int], 
     'words': dict[str, LimitMessage]})
 ScriptHead = TypedDict('ScriptHead', {'codeFolder': Opt[str], 'context': Opt[dict[str, Any]],
     'env': Opt[dict[str, str]], 'exactParams': Opt[str], 'fields': Opt[list[str]], 'filename': str, 'files': Opt[str],
-    'folder': Opt[str], 'job': str, 'language': Literal['command', 'javascript', 'python'],
+    'filesHint': Opt[str], 'folder': Opt[str], 'job': str, 'language': Literal['command', 'javascript', 'python'],
     'limits': Opt[EffectiveLimits], 'node': str, 'output': Opt[str], 'ownEnvironment': Opt[OwnEnvironment],
     'packages': Opt[str], 'params': dict[str, Any], 'strictJson': Opt[bool], 'text': str, 'umask': Opt[int]})
 Spellings = TypedDict('Spellings', {'name': str, 'text': str})
@@ -39,10 +39,11 @@ Placeholder = TypedDict('Placeholder', {'base': Opt[int], 'field': Opt[str], 'ma
     'position': Opt[int], 'use': Literal['argument', 'bound', 'integer', 'text']})
 CommandHead = TypedDict('CommandHead', {'codeFolder': Opt[str], 'command': Command, 'context': Opt[dict[str, Any]],
     'env': Opt[dict[str, str]], 'exactParams': Opt[str], 'fields': Opt[list[str]], 'filename': str, 'files': Opt[str],
-    'folder': Opt[str], 'groups': Opt[list[str]], 'job': str, 'language': Literal['command', 'javascript', 'python'],
-    'limits': Opt[EffectiveLimits], 'node': str, 'output': Opt[str], 'ownEnvironment': Opt[OwnEnvironment],
-    'packages': Opt[str], 'params': dict[str, Any], 'runsItems': Opt[bool], 'strictJson': Opt[bool], 'text': str,
-    'umask': Opt[int], 'variables': dict[str, Placeholder], 'words': list[list[Union[Placeholder, str]]]})
+    'filesHint': Opt[str], 'folder': Opt[str], 'groups': Opt[list[str]], 'job': str,
+    'language': Literal['command', 'javascript', 'python'], 'limits': Opt[EffectiveLimits], 'node': str,
+    'output': Opt[str], 'ownEnvironment': Opt[OwnEnvironment], 'packages': Opt[str], 'params': dict[str, Any],
+    'runsItems': Opt[bool], 'strictJson': Opt[bool], 'text': str, 'umask': Opt[int],
+    'variables': dict[str, Placeholder], 'words': list[list[Union[Placeholder, str]]]})
 Overlap = TypedDict('Overlap', {'runningMax': int, 'startedMax': int, 'timeoutMs': Opt[float], 'wallMs': Opt[float]})
 WorkerJournal = TypedDict('WorkerJournal', {'isShared': bool, 'path': str, 'replay': Opt[str], 'stopFile': str})
 MapHead = TypedDict('MapHead', {'attempt': int, 'base': Opt[int], 'batchSize': Opt[int], 'buckets': int,

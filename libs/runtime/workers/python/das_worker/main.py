@@ -25,7 +25,7 @@ from .loading import load
 from .locks import Locks
 from .mapping import Mapper
 from .once import run_once
-from .output_folder import LeftFiles, OutputFolder
+from .output_folder import LeftFiles, OutputFolder, find_left_file
 from .own_environment import adopt_variables, list_ignored_signals
 from .reporting import Full
 from .script import Script
@@ -108,7 +108,7 @@ class Worker:
             self.watcher.start()
         self.left_files = LeftFiles()
         self.script, failure = load(head, self.state)
-        self.left = self.left_files.find()
+        self.left = find_left_file(self.left_files)
         flush_prints()
         if isinstance(self.script, Script) and self.script.is_bound:
             self.channel.send(Message.BOUND)
@@ -151,7 +151,7 @@ class Worker:
         if output:
             output.end()
         else:
-            self.left = self.left or left_files.find()
+            self.left = self.left or find_left_file(left_files)
         self.state.locks.end()
         flush_prints()
         self.state.view[0] = head['to']

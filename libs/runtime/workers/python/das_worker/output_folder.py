@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import json
 import os
+from contextlib import suppress
 from contextvars import ContextVar
 
 from das_sandbox.remove_folder import remove_folder
 
+from .failures import read_only_folder
 from .files import File
 
 TYPE_CHECKING = False
@@ -99,6 +101,17 @@ def link_files(folder: str | None, into: str) -> None:
             os.symlink(os.path.join(folder, name), link)
 
 
+def enter_read_only_folder() -> None:
+    """Changes to a read-only folder with links to the same files. The first folder stays writable, because it is also
+    HOME and TMPDIR."""
+    folder, names = '.das-read-only', os.listdir()
+    os.mkdir(folder)
+    for name in names:
+        os.symlink(os.path.join(os.pardir, name), os.path.join(folder, name))
+    os.chmod(folder, 0o500)
+    os.chdir(folder)
+
+
 def name_of(item: object) -> str:
     """Returns the name of an item that is a file, or an empty text."""
     if isinstance(item, bytes) and item.startswith(b'{"name":'):
@@ -123,6 +136,16 @@ class LeftFiles:
             # `find` cannot read the folder either.
             return
 
+    def remove(self) -> str | None:
+        """If `find` reports a name, deletes the new files and folders that are not hidden, and returns that name."""
+        found = self.find()
+        for name in () if found is None else set(os.listdir(self._folder)) - self._known:
+            path = os.path.join(self._folder, name)
+            if not name.startswith('.'):
+                with suppress(OSError):
+                    (remove_folder if os.path.isdir(path) and not os.path.islink(path) else os.remove)(path)
+        return found
+
     def find(self) -> str | None:
         """Returns the name of one new file or folder, or None. Hidden files, temporary files, empty folders and the
         links to the files of a bundle do not count."""
@@ -137,3 +160,8 @@ class LeftFiles:
         except OSError:
             pass
         return None
+
+
+def find_left_file(left_files: LeftFiles) -> str | None:
+    """If the working directory is read-only, the files in HOME are meant to be temporary."""
+    return None if read_only_folder else left_files.find()

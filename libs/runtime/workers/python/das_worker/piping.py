@@ -57,6 +57,8 @@ class Run:
         self.state, self.env = state, env
         self.began = monotonic()
         self.tail = b''
+        # The file because of which the run counts as failed.
+        self.left_file: str | None = None
         self.tick: Callable[[], None] | None = None
         self.tick_ms: int | None = None
         self._enlarged: set[int] = set()

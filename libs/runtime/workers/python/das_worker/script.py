@@ -16,6 +16,7 @@ from .definitions import FUNCTIONS, MAP_ALIAS, find_names, read_source
 from .encode import decode_lines
 from .exact import decode_exact
 from .files import open_files
+from .output_folder import enter_read_only_folder
 from .own_environment import avoid_listing_home, check_unchanged, enter_folder, find_code_folder
 from .streams import Streams
 
@@ -54,6 +55,9 @@ class Script:
         linecache.cache[name] = (len(text), None, text.splitlines(True), name)
         self._children = child_imports.ChildImports(head, text, self.module)
         enter_folder(head)
+        if 'filesHint' in head:
+            enter_read_only_folder()
+            failures.read_only_folder.update(path=os.getcwd(), hint=head['filesHint'])
         code = compile(text, name, 'exec', dont_inherit=True)
         self.streams.load(lambda: exec(code, self.module.__dict__))
         # True if the script can have kept `das.context`, so that items of different jobs must not overlap.

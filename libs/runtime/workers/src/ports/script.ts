@@ -61,6 +61,8 @@ export interface ScriptJob extends ScriptText {
   readonly files?: string | undefined;
   /** The folder for the files that the script writes, if the job returns them. Each item uses the subfolder with its number. */
   readonly output?: string | undefined;
+  /** If set, an item fails with this hint instead of leaving a file in its working directory, which would be lost. */
+  readonly filesHint?: string | undefined;
   readonly params: Readonly<Record<string, unknown>>;
   /** Variables that the worker sets before it loads the script. They travel over its channel, so no other process sees them. */
   readonly env?: Readonly<Record<string, string>> | undefined;

@@ -154,7 +154,7 @@ def describe_durable_job(script: Path, entry: str | None, keywords: Mapping[str,
         # compares only the items, the parameters and the context, so the context names the script.
         name = Path(os.path.relpath(script), entry or '').as_posix()
         given.update(idempotency_scope='input', context={**given.get('context', {}), 'enqueuedScript': name})
-    return {'share_workers': not given.get('output_files'), **given, 'sandbox': True}
+    return {'share_workers': not given.get('output_files'), 'unattended': True, **given, 'sandbox': True}
 
 
 def run_script(
