@@ -9,7 +9,7 @@ const postgres = storeDatabasePerTest();
 
 async function start(warn: (fields: object, text: string) => void = () => undefined): Promise<void> {
   const config = loadConfig(storeConfig, { DAS_DATABASE_URL: postgres.url });
-  await (await connectDatabase(config, new SystemClock(), { warn } as never)).dataSource.destroy();
+  await (await connectDatabase(config, new SystemClock(), { warn })).dataSource.destroy();
 }
 
 /** Makes a migration due that adds a column to `jobs`. */
