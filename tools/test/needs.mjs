@@ -61,6 +61,7 @@ export const programEnv = {
   DAS_TEST_SYSTEMS: chooseFolder('systems'),
   DAS_TEST_STAND_INS: chooseFolder('stand-ins-2'),
   DAS_TEST_NEST_PROJECT: chooseFolder('nest-project-2'),
+  DAS_TEST_PRISMA_PROJECT: chooseFolder('prisma-project'),
   DAS_TEST_BUNDLER_PROJECTS: chooseFolder('bundler-projects'),
   // The version follows this prefix.
   DAS_TEST_RELEASES: chooseFolder('release-'),
@@ -282,6 +283,10 @@ export const table = {
   'nest-project': {
     paths: [programEnv.DAS_TEST_NEST_PROJECT],
     command: ['sh', join(root, 'tools/test/nest-project.sh'), programEnv.DAS_TEST_NEST_PROJECT],
+  },
+  'prisma-project': {
+    paths: [programEnv.DAS_TEST_PRISMA_PROJECT],
+    command: ['sh', join(root, 'tools/test/prisma-project.sh'), programEnv.DAS_TEST_PRISMA_PROJECT],
   },
   'bundler-projects': {
     paths: [programEnv.DAS_TEST_BUNDLER_PROJECTS],

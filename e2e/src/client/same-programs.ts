@@ -1,41 +1,5 @@
 /* The application of same-results.spec.ts. It is JavaScript, so it applies the decorators itself. */
 
-const prismaSchema = `
-generator client {
-  provider   = "prisma-client-js"
-  engineType = "client"
-}
-datasource db {
-  provider = "postgresql"
-  url      = env("DATABASE_URL")
-}
-model Customer {
-  id     Int    @id
-  tenant String
-}`;
-
-/** Does what `prisma generate` does. That command is not installed, because it downloads engines that this client does not use. */
-const generate = `
-import { spawn } from 'node:child_process';
-import { readFileSync } from 'node:fs';
-import { resolve } from 'node:path';
-import { createInterface } from 'node:readline';
-import wasm from '@prisma/prisma-schema-wasm';
-const schemaPath = resolve('schema.prisma');
-const datamodel = readFileSync(schemaPath, 'utf8');
-const prismaSchema = [[schemaPath, datamodel]];
-const { config } = JSON.parse(wasm.get_config(JSON.stringify({ prismaSchema, ignoreEnvVarErrors: true, env: {}, datasourceOverrides: {} })));
-const generator = { ...config.generators[0], output: { value: resolve('node_modules/@prisma/client'), fromEnvVar: null } };
-const dmmf = JSON.parse(wasm.get_dmmf(JSON.stringify({ prismaSchema })));
-const params = { generator, dmmf, datamodel, schemaPath, datasources: config.datasources, otherGenerators: [], binaryPaths: {}, version: '0' };
-const child = spawn(process.execPath, [resolve('node_modules/@prisma/client/generator-build/index.js')], { stdio: ['pipe', 2, 'pipe'] });
-child.stdin.write(JSON.stringify({ jsonrpc: '2.0', id: 1, method: 'generate', params }) + '\\n');
-for await (const line of createInterface({ input: child.stderr })) {
-  if (!line.startsWith('{')) continue;
-  child.kill();
-  if (JSON.parse(line).error) throw new Error(line);
-}`;
-
 /** Only the patterns in the options of the ORMs lead to these three modules. */
 const foundByPatterns = {
   'dist/orders/order.entity.js': `
@@ -70,10 +34,11 @@ import { MikroORM } from '@mikro-orm/postgresql';
 import { Dependencies, Module } from '@nestjs/common';
 import { ConfigModule, ConfigService } from '@nestjs/config';
 import { PrismaPg } from '@prisma/adapter-pg';
-import { PrismaClient } from '@prisma/client';
+import { PrismaClient as OlderClient } from '@prisma/client';
 import { ClsModule, ClsService } from 'nestjs-cls';
 import pino from 'pino';
 import { DataSource } from 'typeorm';
+import { PrismaClient } from '../../generated/client.ts';
 import { unregistered } from '../context.js';
 
 const dir = dirname(fileURLToPath(import.meta.url));
@@ -85,8 +50,9 @@ export class Orders {
     this.typeorm = await new DataSource({ type: 'postgres', url, ...patterns }).initialize();
     this.mikro = await MikroORM.init({ clientUrl: url, entities: ['./dist/catalog'], entitiesTs: ['./src/catalog'] });
     this.prisma = new PrismaClient({ adapter: new PrismaPg({ connectionString: url }) });
+    this.older = new OlderClient({ adapter: new PrismaPg({ connectionString: url }) });
   }
-  async onModuleDestroy() { await Promise.all([this.typeorm.destroy(), this.mikro.close(), this.prisma.$disconnect()]); }
+  async onModuleDestroy() { await Promise.all([this.typeorm.destroy(), this.mikro.close(), this.prisma.$disconnect(), this.older.$disconnect()]); }
   async book(at) {
     const tenant = this.cls.get('tenant');
     const lines = [];
@@ -98,6 +64,7 @@ export class Orders {
       gateway: process.env.NODE_ENV === 'production' ? 'live' : 'test',
       note: (await this.typeorm.getRepository('Order').save({ note: 'new' })).note,
       ofPrisma: await this.prisma.customer.count({ where: { tenant } }),
+      ofOlderPrisma: await this.older.customer.count({ where: { tenant } }),
       ofMikro: await this.mikro.em.fork().count('Buyer', { tenant }),
       currency: this.config.get('CURRENCY', 'USD'),
       lines,
@@ -172,8 +139,6 @@ const workspace = await das.pool(() => process.env.REGION, { sandbox: false, env
 console.log(JSON.stringify({ refusal, listed: await list([/include: \\['(.*?)'/.exec(refusal)[1]]), write, workspace }));`;
 
 export const sameProject = {
-  'schema.prisma': prismaSchema,
-  'generate.js': generate,
   'dist/context.js': context,
   'dist/orders/orders.module.js': ordersModule,
   'dist/main.js': main,

@@ -3,11 +3,13 @@ import { chmodSync, cpSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestPostgres, queryOnce, startTestPostgres } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
+import { needs } from '@das/testing/run';
 import { addDasToPath } from '../support/das-on-path.js';
-import { clusterForTests, repository, userHome, writeFiles } from '../support/harness.js';
+import { clusterForTests, userHome, writeFiles } from '../support/harness.js';
 import { Project } from './project.js';
 import { sameProject } from './same-programs.js';
 
+needs('prisma-project');
 const exported = createTestFolder();
 const running = clusterForTests({ nodes: 1, slots: 1, split: false, env: { DAS_ALLOW_WRITE: exported } });
 const project = new Project(createTestFolder());
@@ -39,12 +41,15 @@ beforeAll(async () => {
   await writeFiles(project.folder, sameProject);
   project.link('@nestjs/common', '@nestjs/core', '@nestjs/config', 'nestjs-cls', 'pino', 'reflect-metadata', 'rxjs');
   project.link('typeorm', 'pg', '@mikro-orm/core', '@mikro-orm/postgresql');
-  project.link('@prisma/adapter-pg', '@prisma/prisma-schema-wasm');
-  // The generator writes next to its package. The engines for other databases would only slow the test down.
+  // The engines for other databases would only slow the test down.
   const filter = (path: string): boolean => !/\.map$|\.(cockroachdb|mysql|sqlite|sqlserver)\./.test(path);
-  const client = 'node_modules/@prisma/client';
-  cpSync(join(repository, client), join(project.folder, client), { recursive: true, filter });
-  await project.run(['node', 'generate.js']);
+  const packages = ['client', 'client-runtime-utils', 'adapter-pg', 'driver-adapter-utils', 'debug'];
+  const folders = [...packages.map((name) => `@prisma/${name}`), '.prisma', 'postgres-array'];
+  for (const path of ['generated', ...folders.map((name) => `node_modules/${name}`)])
+    cpSync(join(process.env['DAS_TEST_PRISMA_PROJECT']!, path), join(project.folder, path), {
+      recursive: true,
+      filter,
+    });
 }, waitMs);
 afterAll(() => postgres?.close());
 
@@ -55,7 +60,12 @@ it(
   async () => {
     const book = (tenant: string, customers: number) => ({
       ...{ day: 3, amount: '1\u00A0234,5', gateway: 'live', note: 'new (stamped)', currency: 'SEK' },
-      ...{ ofPrisma: customers, ofMikro: customers, lines: [{ level: 30, requestId: `for ${tenant}`, msg: 'booked' }] },
+      ...{
+        ofPrisma: customers,
+        ofOlderPrisma: customers,
+        ofMikro: customers,
+        lines: [{ level: 30, requestId: `for ${tenant}`, msg: 'booked' }],
+      },
     });
     const same = [book('acme', 50), book('other', 3), 'written', 'written'];
     const limited = {
