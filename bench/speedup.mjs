@@ -57,7 +57,13 @@ async function packCode() {
 }
 
 function createSubmission(archive, url) {
-  const spec = { code: { entry: 'das_quality.py' }, params: { url, cpu_ms: cpuMs }, network: true, timeoutMs: 60_000 };
+  const spec = {
+    code: { entry: 'das_quality.py' },
+    params: { url, cpu_ms: cpuMs },
+    network: true,
+    retries: 2,
+    timeoutMs: 60_000,
+  };
   const form = new FormData();
   form.set('spec', JSON.stringify(spec));
   form.set('code', archive, 'das-quality.tar');

@@ -75,7 +75,7 @@ async function runDemo() {
   cluster = await start();
   console.log(`Ready in ${formatSeconds(Date.now() - starting)}: ${cluster.urls.join('  ')}\n`);
   const script = 'examples/das-quality/das_quality.py';
-  const command = ['run', script, '--param', `url=${server.url}`, '--param', `cpu_ms=${cpuMs}`];
+  const command = ['run', script, '--set', 'retries=2', '--param', `url=${server.url}`, '--param', `cpu_ms=${cpuMs}`];
   const variables = { PATH: await providePythonPath(), PYTHONPATH: packages, PYTHONDONTWRITEBYTECODE: '1' };
   console.log(`$ das ${command.join(' ')}`);
   const running = Date.now();

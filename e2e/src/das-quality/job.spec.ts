@@ -31,7 +31,17 @@ beforeAll(() => cpSync(exampleFolder, folder, { recursive: true }));
 const sandbox = ['--sandbox', '--include', 'das_query.py', '--include', 'das_router.py'];
 
 function runJob(running: TestCluster, url: string, query: string, ...flags: string[]) {
-  const words = ['run', 'das_quality.py', '--param', `url=${url}`, '--param', `query=${query}`, ...flags];
+  const words = [
+    'run',
+    'das_quality.py',
+    '--set',
+    'retries=2',
+    '--param',
+    `url=${url}`,
+    '--param',
+    `query=${query}`,
+    ...flags,
+  ];
   // Only the Python of the system is sure to have the package.
   return runDasWith(running, folder, words, { env: { PATH: '/usr/bin:/bin' } });
 }

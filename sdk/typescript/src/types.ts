@@ -96,7 +96,7 @@ export type TenantLimits = NonNullable<JobOptions['perTenant']>;
 export interface PoolOptions extends PlaceOptions, Pick<JobOptions, Exclude<PoolOptionName, 'perTenant'>> {
   /**
    * Number of times that a call is repeated after an error, a crash or a timeout (default: 0).
-   * It also applies to the items of `submit`, whose default is 2.
+   * It also applies to the items of `submit`, whose default is 2 unless the pool has `network` or `write`.
    */
   readonly retries?: number;
   /** Maximum number of calls and items that start, such as `100/s`. All calls, jobs and replicas of the pool share it. */
@@ -162,7 +162,7 @@ export interface PoolSubmitOptions
 export interface BatchOption {
   /**
    * The function gets an array of up to this many items, and returns an array of the same length, or nothing. An element that is an
-   * `Error` fails its item. A thrown error fails the batch, whose items are tried again, one by one, only with an explicit `retries`.
+   * `Error` fails its item. A thrown error fails the batch, which runs again only with `retries`. The last retry runs each item alone.
    */
   readonly batchSize: number;
 }

@@ -8,6 +8,7 @@ import {
   defaultLanguage,
   getOpenInput,
   hasTrait,
+  getDefaultRetries,
   jobDefaults,
   jobOptionsSchema,
   runtimes,
@@ -48,9 +49,7 @@ export function planJob(
   const defaults = {
     ...jobDefaults,
     ...(functions.reduce && { buckets }),
-    ...(command?.once === true && { retries: 0 }),
-    // A failed batch may have had some of its effects.
-    ...(submission.batchSize !== undefined && { retries: 0 }),
+    retries: command?.once === true ? 0 : getDefaultRetries(submission),
     ...(getOpenInput({ input }) && { tolerate: '100%' }),
   };
   return { functions, input, options: completeOptions(submission, defaults) };

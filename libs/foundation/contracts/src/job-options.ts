@@ -149,7 +149,7 @@ export const jobOptionsSchema = z.strictObject({
     unit: 'count',
     group: 'failures',
     help: 'number of retries of an item after an error, a crash or a timeout',
-    fallback: `${jobDefaults.retries}; none for batches, and for a command outside a sandbox`,
+    fallback: `${jobDefaults.retries}; none with network, write or batchSize, or outside a sandbox`,
     needs: 'repeatable',
   }),
   retryDelayMs: defineOption(z.int().min(0).max(limits.retryDelayMsMax), {

@@ -191,7 +191,7 @@ class Cluster:
             timeout: Seconds from now after which waiting for a result raises `TimeoutError`.
             progress: Whether to show a bar. By default, it appears in terminals and notebooks if tqdm is installed.
             batch_size: `fn` gets a list of up to this many inputs for each iterable, and returns a list of the same
-                length, or None. An element that is an exception fails its input. With `retries`, failed inputs run alone.
+                length, or None. An element that is an exception fails its input. The last retry runs failed inputs alone.
             max_workers, name, options: Replace the keywords of the cluster for this map, but `rate` and `quotas` add
                 limits. See `Options`.
         """

@@ -8,7 +8,7 @@ import {
   type SubmissionRules,
   checkHasWork,
 } from '@das/app-job-splitter/extension';
-import { type JobRecord, type JobSpec, type Submission, type TokenScope, hasScope, hasTrait } from '@das/contracts';
+import { type JobRecord, type JobSpec, type Submission, type TokenScope, hasScope } from '@das/contracts';
 import { Injectable } from '@nestjs/common';
 import { SeriesPlannerService, canCompareItems } from '../series/series-planner.service.js';
 import { permitHostPrograms } from './host-programs.js';
@@ -48,8 +48,8 @@ export class WorkspaceRules implements SubmissionRules {
     if (earlier !== undefined && hasLostFiles !== true) checkHasWork(earlier);
     const { hostPrograms, notes } = permitHostPrograms(submission.hostPrograms, spec.language, caller);
     const mayRunRemotely = isUntrusted !== true && mayUseHosts(submission, caller.scopes);
-    // A failed command has possibly changed the files of its submitter, and a shell would not repeat it either.
-    const retries = submission.retries ?? (hasTrait(spec.language, 'runsCommand') ? 0 : spec.options.retries);
+    // A failed item has possibly used the network or changed the files of its submitter, and a loop would not repeat it either.
+    const retries = submission.retries ?? 0;
     return {
       ...spec,
       options: { ...spec.options, retries },

@@ -24,7 +24,9 @@ export interface LocalPlan {
   readonly items: readonly EncodedValue[];
   /** Makes one call. Resolves with the result or the error of each item. Without `batchSize`, it gets one item. */
   readonly run: (items: readonly EncodedValue[]) => Promise<ReadonlyArray<EncodedValue | Error>>;
-  readonly options: Pick<PoolSubmitOptions, 'name' | 'metadata' | 'retries' | 'tolerate' | 'batchSize'>;
+  readonly options: Pick<PoolSubmitOptions, 'name' | 'metadata' | 'tolerate' | 'batchSize'> & {
+    readonly retries: number;
+  };
   readonly schedule: Schedule;
   readonly retry?: { readonly of: string; readonly kept: readonly (Outcome | undefined)[] };
 }
@@ -33,6 +35,9 @@ export interface LocalPlan {
 type Try = EncodedValue | { readonly thrown: unknown; readonly isPause: boolean };
 
 type Outcome = { readonly read: () => unknown } | { readonly error: Failure };
+
+const toOutcome = (result: Try, item: number): Outcome =>
+  'thrown' in result ? { error: describeFailure(result.thrown, item) } : { read: () => decodeValue(result, 'result') };
 
 /** A request for a pause that was not granted ends its item, whatever retries are left. */
 const isLast = (thrown: unknown): boolean => isFinal(thrown) || readPause(thrown) !== undefined;
@@ -183,19 +188,29 @@ export class LocalJob implements JobSource {
     return to;
   }
 
-  /** Runs the items in one call, and retries each failed item alone. `failures` counts their earlier tries, and includes `pauses`. */
+  /** Runs the items in one call, and retries the failed ones. `failures` counts their earlier tries, and includes `pauses`. */
   async #tryItems(from: number, to: number, failures: number, pauses: number): Promise<Outcome[]> {
-    const { options, hasEffects } = this.plan;
-    const { retries = options.batchSize === undefined ? jobDefaults.retries : 0 } = options;
-    if (failures === 1 && hasEffects) this.#repeated++;
+    const { retries } = this.plan.options;
+    if (failures === 1 && this.plan.hasEffects) this.#repeated += to - from;
     const results = await this.#schedule.runCall(() => this.#call(from, to, failures, pauses));
+    const isRetried = (result: Try | undefined): result is Extract<Try, { thrown: unknown }> =>
+      result !== undefined &&
+      'thrown' in result &&
+      this.#end === undefined &&
+      (result.isPause || (failures - pauses < retries && !isLast(result.thrown)));
     const outcomes: Outcome[] = [];
-    for (const [at, result] of results.entries()) {
-      const item = from + at;
-      if (!('thrown' in result)) outcomes.push({ read: () => decodeValue(result, 'result') });
-      else if ((!result.isPause && (failures - pauses >= retries || isLast(result.thrown))) || this.#end !== undefined)
-        outcomes.push({ error: describeFailure(result.thrown, item) });
-      else outcomes.push(...(await this.#tryItems(item, item + 1, failures + 1, pauses + Number(result.isPause))));
+    while (outcomes.length < results.length) {
+      const item = from + outcomes.length;
+      const result = results[item - from]!;
+      if (isRetried(result)) {
+        const paused = pauses + Number(result.isPause);
+        // Neighbours that have failed alike run as a batch again, except in their last retry.
+        const isAlike = (next: Try | undefined): boolean => isRetried(next) && next.isPause === result.isPause;
+        const staysWhole = failures + 1 === paused || failures + 1 - paused < retries;
+        let end = item + 1;
+        while (staysWhole && isAlike(results[end - from])) end++;
+        outcomes.push(...(await this.#tryItems(item, end, failures + 1, paused)));
+      } else outcomes.push(toOutcome(result, item));
     }
     return outcomes;
   }

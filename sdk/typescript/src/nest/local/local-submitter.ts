@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { getDefaultRetries } from '@das/contracts';
 import { convertItems } from '../../items.js';
 import type { Job } from '../../job.js';
 import type { Submitter } from '../../pool/caller.js';
@@ -26,7 +27,10 @@ export class LocalSubmitter implements Submitter {
       if (this.pool.sandbox === false) throw new TypeError(needsSandboxMessage);
       const context = captureContext();
       const copies = await Array.fromAsync(convertItems(items, copyItem, signal));
-      const options = { ...given, retries: given.retries ?? this.pool.retries };
+      const options = {
+        ...given,
+        retries: given.retries ?? this.pool.retries ?? getDefaultRetries({ ...this.pool, ...given }),
+      };
       const schedule = parseSchedule(
         { ...given, ...this.caller.poolQuotas.describeJob(given) },
         this.connection.clock.now(),
