@@ -7,6 +7,7 @@ import { StartMarkers } from '../commands/start-markers.js';
 import { InputFiles } from '../files/input-files.js';
 import { EnvironmentsService } from '../environments/environments.service.js';
 import { WorkersService } from '../workers/workers.service.js';
+import { Contact } from './contact.js';
 import { PartResultsFactory } from './parts/part-results.factory.js';
 import { SharedWorkers } from './places/shared-workers.service.js';
 import { ScriptLoader } from './script-loader.js';
@@ -22,6 +23,7 @@ export class AttemptServices {
     readonly objects: ObjectClient,
     readonly inputFiles: InputFiles,
     readonly environments: EnvironmentsService,
+    readonly contact: Contact,
     readonly aborts: RecentAborts,
     readonly workers: WorkersService,
     readonly scripts: ScriptLoader,

@@ -1,4 +1,4 @@
-import { type Assignment, type JobSpec } from '@das/contracts';
+import { type Assignment, type JobSpec, isSpeculative } from '@das/contracts';
 import { type AttemptView, type Environment, type Slot } from '@das/environments';
 import { type Commit } from '@das/executor-core';
 import { withSpan } from '@das/platform';
@@ -7,6 +7,7 @@ import { CommandRun } from '../commands/command-run.js';
 import type { FinishedAttempt } from '../output/pending-commit.js';
 import type { AttemptServices } from './attempt-services.js';
 import type { OpenAttempt } from './open-attempt.js';
+import { toResumedCommit } from './parts/part-checkpoints.js';
 import { findRefusal, toErrorCommit, toRecoveredCommit } from './parts/part-commits.js';
 import { PartInput } from './parts/part-input.js';
 import { type DivisionListener, PartRecall } from './parts/part-recall.js';
@@ -122,7 +123,17 @@ export class Attempt implements OpenAttempt {
     );
     throwIfStopped(signal);
     if (earlier?.recorded !== undefined) return toRecoveredCommit(this.#results, earlier.recorded);
-    return assignment.kind === 'map' ? findRefusal(context, services.aborts, earlier?.inDoubt) : undefined;
+    if (assignment.kind !== 'map') return undefined;
+    return findRefusal(context, services.aborts, earlier?.inDoubt) ?? this.#resume();
+  }
+
+  /** Returns a commit if a lost run of the part has left a checkpoint. */
+  async #resume(): Promise<Commit | undefined> {
+    const { assignment } = this;
+    if (assignment.isRepeat !== true || isSpeculative(assignment) || assignment.to - assignment.from === 1)
+      return undefined;
+    const checkpoint = await this.services.contact.resume(this.#results.context);
+    return checkpoint && toResumedCommit(this.#results, checkpoint);
   }
 
   /** Returns the value for the outbox. First waits until the store has all output of a command, because the commit completes its job. */
@@ -180,6 +191,12 @@ export class Attempt implements OpenAttempt {
       ...(this.#results.context.locks.isUsed && { usesLocks: true }),
       ...this.environment.remote?.describe(),
     };
+  }
+
+  /** Whether code of the job runs that must not run twice. An item on a remote node can begin to use the network at any time. */
+  get hasRunningEffects(): boolean {
+    const { context } = this.#results;
+    return this.#workerRun.hasBegun && (context.assignment.remoteUse !== undefined || context.mayHaveEffects());
   }
 
   /** Undefined while the attempt has no worker. */

@@ -11,6 +11,7 @@ import { OutputModule } from '../output/output.module.js';
 import { WorkersModule } from '../workers/workers.module.js';
 import { AttemptServices } from './attempt-services.js';
 import { AttemptsController } from './attempts.controller.js';
+import { Contact } from './contact.js';
 import { ExecutorShell } from './executor-shell.js';
 import { JobRetentionService } from './job-retention.service.js';
 import { RecentAborts } from './stopping/recent-aborts.js';
@@ -34,6 +35,7 @@ const createRunningItems = (node: NodeId, shell: ExecutorShell) =>
   controllers: [AttemptsController],
   providers: [
     AttemptServices,
+    Contact,
     ExecutorShell,
     JobRetentionService,
     PartResultsFactory,
@@ -45,6 +47,6 @@ const createRunningItems = (node: NodeId, shell: ExecutorShell) =>
     { provide: RunningItems, useFactory: createRunningItems, inject: [NODE_ID, ExecutorShell] },
     { provide: TermGuard, useFactory: createTermGuard, inject: [ExecutorSettings, NODE_ID, CLOCK, BUS, LOGGER] },
   ],
-  exports: [ExecutorShell, JobRetentionService],
+  exports: [Contact, ExecutorShell, JobRetentionService, RunningItems],
 })
 export class AttemptsModule {}

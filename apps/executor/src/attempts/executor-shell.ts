@@ -110,9 +110,9 @@ export class ExecutorShell implements OnModuleInit {
     this.retention.releaseEnded(ended);
   }
 
-  /** Rejects new attempts, and returns the queued attempts to the leader. */
-  beginShutdown(): void {
-    this.#handle({ kind: 'draining' });
+  /** Rejects new attempts, and returns the queued attempts to the leader. With `lends`, nested jobs still get the slots of their items. */
+  beginShutdown(lends = false): void {
+    this.#handle({ kind: 'draining', lends });
   }
 
   /** Returns the queued attempts to the leader. The running attempts continue. */

@@ -12,6 +12,7 @@ export interface OpenAttempt {
   readonly assignment: Assignment;
   readonly environment: Pick<Environment, 'remote'>;
   readonly working: WorkingAttempt | undefined;
+  readonly hasRunningEffects: boolean;
   prepare(): void;
   run(slot: Slot, onDivided: DivisionListener): Promise<Commit>;
   finish(commit: Commit): Promise<FinishedAttempt>;

@@ -1,4 +1,11 @@
-import { type Assignment, type JobSpec, type NodeAttempt, attemptFinished, benignEndReasons } from '@das/contracts';
+import {
+  type Assignment,
+  type JobSpec,
+  type NodeAttempt,
+  attemptFinished,
+  benignEndReasons,
+  endlessGraceMs,
+} from '@das/contracts';
 import {
   type AttemptEntry,
   type AttemptKey,
@@ -9,6 +16,7 @@ import {
   type ExecutorState,
   countInState,
   countSlotsForPlaces,
+  isLoan,
   toAttemptKey,
   toAttemptReport,
   toNodeAttempt,
@@ -65,6 +73,14 @@ export class OpenAttempts {
 
   listWorking(): WorkingAttempt[] {
     return [...this.#attempts.values()].flatMap((attempt) => attempt.working ?? []);
+  }
+
+  /** Returns the attempts whose interruption could repeat an effect. */
+  listWithEffects(): OpenAttempt[] {
+    const isRunning = (key: AttemptKey): boolean => this.#state.attempts.get(key)?.state === 'running';
+    return [...this.#attempts].flatMap(([key, attempt]) =>
+      isRunning(key) && attempt.hasRunningEffects ? attempt : [],
+    );
   }
 
   /** Stops the given items of a job, if they run now. */
@@ -211,6 +227,13 @@ export class OpenAttempts {
     await Promise.allSettled(
       [...this.#busy].flatMap(([attempt, ended]) => (attempt.assignment.kind === 'map' ? ended : [])),
     );
+  }
+
+  /** Lets the `map` parts start no further item. A nested job in a lent slot continues, because a running item waits for it. */
+  finishRunningItems(): void {
+    for (const entry of [...this.#state.attempts.values()])
+      if (entry.state === 'running' && entry.assignment.kind === 'map' && !isLoan(entry.assignment))
+        this.finishEarly(entry, endlessGraceMs);
   }
 
   finishEarly(entry: AttemptEntry, graceMs: number | undefined): void {

@@ -23,8 +23,11 @@ export class RunningItems {
   ) {}
 
   /** Returns the oldest items, oldest first. */
-  async list({ job, limit }: RequestOf<typeof listNodeItems>): Promise<ReplyOf<typeof listNodeItems>> {
-    const attempts = this.listAttempts().filter(({ assignment }) => job === undefined || assignment.job === job);
+  async list(
+    { job, limit }: RequestOf<typeof listNodeItems>,
+    among = this.listAttempts(),
+  ): Promise<ReplyOf<typeof listNodeItems>> {
+    const attempts = among.filter(({ assignment }) => job === undefined || assignment.job === job);
     const [found, table] = await Promise.all([this.#findItems(attempts), this.#readProcesses()]);
     const items = found
       .slice(0, limit)

@@ -14,6 +14,7 @@ import {
 import { createLostFailure } from '../commands/command-failures.js';
 import type { AttemptServices } from './attempt-services.js';
 import { failJob } from './parts/commit-request.js';
+import { PartCheckpoints } from './parts/part-checkpoints.js';
 import { toRunCommit } from './parts/part-commits.js';
 import type { AttemptTask } from './parts/part-context.js';
 import type { DivisionListener, PartRecall } from './parts/part-recall.js';
@@ -48,7 +49,7 @@ export class WorkerRun {
   #hasExceededLimit = false;
 
   constructor(
-    private readonly services: Pick<AttemptServices, 'clock' | 'workers' | 'scripts' | 'logs'>,
+    private readonly services: Pick<AttemptServices, 'clock' | 'workers' | 'scripts' | 'logs' | 'contact'>,
     private readonly task: AttemptTask,
   ) {
     const { limits = {}, timeoutMs, halt } = task.spec.options;
@@ -151,6 +152,7 @@ export class WorkerRun {
     onBegun();
     const failed = worker.loaded ? undefined : await scripts.load(worker, context);
     if (failed !== undefined) return { commit: failed };
+    await this.services.contact.confirm(context);
     // A command that may have started in an earlier run must not run a second time.
     if (command?.start(worker, this.setup.mask) === false)
       return { commit: failJob(context, createLostFailure(workers.node)) };
@@ -174,20 +176,23 @@ export class WorkerRun {
     // A remote item can begin to use the network at any time.
     const isCareful = assignment.remoteUse !== undefined || mayHaveEffects();
     const work = await input.openWork(worker, this.setup.hooks, isCareful, (phase) => recall.current.enter(phase));
-    const cancel = this.stopper.watchRun(worker, work);
+    const cancels = [this.stopper.watchRun(worker, work)];
     recall.current.enter('run');
     try {
       throwIfStopped(signal);
       if (work.kind === 'map') this.early.open(worker.runtime, work.overlap !== undefined);
       this.hasBegun = true;
       const running = recall.watch(worker, onDivided, (sink) => worker.runtime.run(work, sink));
+      // A journal has each finished item already.
+      if (work.kind === 'map' && work.journal === undefined && assignment.to - assignment.from > 1)
+        cancels.push(new PartCheckpoints(worker.runtime, recall, this.services.clock, this.services.contact).watch());
       const end = await (work.kind === 'split' ? this.stopper.guardSplit(worker, running) : running);
       throwIfStopped(signal);
       return end;
     } finally {
       this.early.close();
       recall.current.enter();
-      cancel();
+      for (const cancel of cancels) cancel();
       void input.files?.close();
     }
   }

@@ -5,6 +5,7 @@ import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK, NEW_ID } from '@das/platform';
 import { countCores } from '@das/platform/basics';
 import { Inject, Injectable } from '@nestjs/common';
+import { Contact } from '../attempts/contact.js';
 import { ExecutorShell } from '../attempts/executor-shell.js';
 import { ExecutorSettings } from '../config.js';
 import { PendingOutputMonitor } from '../output/pending-output-monitor.js';
@@ -24,6 +25,8 @@ export class HeartbeatsService {
   /** An ID that changes with every start of the service. */
   readonly #epoch: string;
   #highestTerm = 0;
+  /** What the stop of this node does with its running items. */
+  stopNote: string | undefined;
 
   constructor(
     @Inject(CLOCK) private readonly clock: Clock,
@@ -35,6 +38,7 @@ export class HeartbeatsService {
     private readonly outputMonitor: PendingOutputMonitor,
     private readonly record: NodeRecord,
     private readonly retirement: RetirementWatch,
+    private readonly contact: Contact,
   ) {
     this.#machine = new MachineMonitor(clock, settings.DAS_HOME);
     this.#epoch = createId();
@@ -52,6 +56,7 @@ export class HeartbeatsService {
   }
 
   send(): void {
+    this.contact.recordHeartbeat();
     const { slots, draining } = this.shell.state;
     const pendingOutput = this.outputMonitor.look();
     const workerFault = describeStartFailures(this.workers.pools.startFailures);
@@ -95,7 +100,14 @@ export class HeartbeatsService {
   }
 
   #reportToSupervisor(slots: number, attempts: number, warning: string | undefined): void {
-    const report = { isConnected: this.bus.connected, slots, attempts, warning };
+    const report = {
+      isConnected: this.bus.connected,
+      slots,
+      attempts,
+      warning,
+      epoch: this.#epoch,
+      stopNote: this.stopNote,
+    };
     const { sandboxRefusal } = this.workers.pools;
     this.#supervisor.report({ ...report, ...(sandboxRefusal && { lacksSandbox: true }) }, this.clock.monotonic());
   }

@@ -1,5 +1,5 @@
 import { type NodeId, getErrorMessage } from '@das/kernel';
-import { LOGGER, type Logger, NODE_ID, READINESS, type Readiness } from '@das/platform';
+import { FINISH_WORK, type FinishWork, LOGGER, type Logger, NODE_ID, READINESS, type Readiness } from '@das/platform';
 import { Module } from '@nestjs/common';
 import { AttemptsModule } from '../attempts/attempts.module.js';
 import { ExecutorSettings, getNodeRecordFile } from '../config.js';
@@ -9,6 +9,7 @@ import { HeartbeatsService } from './heartbeats.service.js';
 import { NodeRecord } from './node-record.js';
 import { NodeController } from './node.controller.js';
 import { NodeService } from './node.service.js';
+import { OrderlyStop } from './orderly-stop.js';
 import { RetirementWatch } from './supervisor-link.js';
 
 const createNodeRecord = (settings: ExecutorSettings, node: NodeId, log: Logger) =>
@@ -20,6 +21,10 @@ function createReadiness(node: NodeService): Readiness {
   return () => node.checkReadiness();
 }
 
+function createFinishWork(stop: OrderlyStop): FinishWork {
+  return (interrupt) => stop.finishWork(interrupt);
+}
+
 /** This node as the cluster sees it: its heartbeats, its readiness, and whether it is drained. */
 @Module({
   imports: [AttemptsModule, OutputModule, WorkersModule],
@@ -27,7 +32,9 @@ function createReadiness(node: NodeService): Readiness {
   providers: [
     HeartbeatsService,
     NodeService,
+    OrderlyStop,
     RetirementWatch,
+    { provide: FINISH_WORK, useFactory: createFinishWork, inject: [OrderlyStop] },
     { provide: NodeRecord, useFactory: createNodeRecord, inject: [ExecutorSettings, NODE_ID, LOGGER] },
     { provide: READINESS, useFactory: createReadiness, inject: [NodeService] },
   ],

@@ -1,5 +1,5 @@
 import { type StoreClient, RefusedError } from '@das/store-client';
-import { type AttemptRef, stageOutput } from '@das/contracts';
+import { type AttemptRef, type Checkpoint, stageOutput } from '@das/contracts';
 import { type FilledRow, type Rows, countFittingRows, rowBytes, rowsPerMessageMax } from '@das/executor-core';
 
 /** Maximum size of the staged rows of one attempt that the store has not confirmed yet (bytes). Above this size, the worker must wait. */
@@ -22,6 +22,10 @@ export class Output {
   /** All rows so far, while they are kept for a record. */
   #kept: FilledRow[] | undefined;
   #keptBytesLeft = 0;
+  /** Number of the rows that were given to the store. */
+  stagedRows = 0;
+  /** True if the store has reported that another attempt runs the part. */
+  isReplaced = false;
 
   constructor(
     private readonly rows: Rows,
@@ -59,6 +63,14 @@ export class Output {
       if (this.#waiting.length === 1) break;
       this.#stageSome();
     }
+    return this.#staging;
+  }
+
+  /** Stages all rows, and then the checkpoint that describes them. Rejects for the same reasons as {@link finish}. */
+  stageCheckpoint(checkpoint: Checkpoint): Promise<void> {
+    this.#addRows(this.rows.finish());
+    while (this.#waitingBytes > rowBytes || this.#waiting.length > rowsPerMessageMax) this.#stageSome();
+    this.#stageSome(checkpoint);
     return this.#staging;
   }
 
@@ -105,21 +117,23 @@ export class Output {
   }
 
   /** Stages the oldest rows that fit into one message. */
-  #stageSome(): void {
+  #stageSome(checkpoint?: Checkpoint): void {
     const batch = this.#waiting.splice(0, countFittingRows(this.#waiting.map(({ row }) => row)));
     const bytes = batch.reduce((sum, { row }) => sum + row.bytes, 0);
     this.#unstaged.push(batch);
     this.#waitingBytes -= bytes;
     this.#stagingBytes += bytes;
-    this.#staging = this.#staging.then(() => this.#stage(batch, bytes));
+    this.stagedRows += batch.length;
+    this.#staging = this.#staging.then(() => this.#stage(batch, bytes, checkpoint));
     this.#staging.catch((error: Error) => (this.#failed ??= error));
   }
 
-  async #stage(batch: readonly FilledRow[], bytes: number): Promise<void> {
-    const request = { attempt: this.attempt, runId: this.runId, rows: batch.map(({ row }) => row) };
+  async #stage(batch: readonly FilledRow[], bytes: number, checkpoint: Checkpoint | undefined): Promise<void> {
+    const request = { attempt: this.attempt, runId: this.runId, rows: batch.map(({ row }) => row), checkpoint };
     const raw = Buffer.concat(batch.flatMap(({ chunks }) => chunks));
     const { body } = await this.store.askUntilReply(stageOutput, request, this.signal, raw);
     if (body.outcome !== 'staged') throw new RefusedError(body.outcome);
+    this.isReplaced = body.isReplaced === true;
     this.#unstaged.shift();
     this.#stagingBytes -= bytes;
     this.#count(-bytes);

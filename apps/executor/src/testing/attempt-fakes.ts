@@ -7,6 +7,7 @@ import type { FakeClock } from '@das/testing';
 import type { LogListener, PooledWorker, RunResult } from '@das/workers';
 import { AttemptServices } from '../attempts/attempt-services.js';
 import { ExecutorShell } from '../attempts/executor-shell.js';
+import { Contact } from '../attempts/contact.js';
 import { PartResultsFactory } from '../attempts/parts/part-results.factory.js';
 import { SharedWorkers } from '../attempts/places/shared-workers.service.js';
 import { ScriptLoader } from '../attempts/script-loader.js';
@@ -44,6 +45,8 @@ export function createPrintingWorker(): PooledWorker {
         return startedUpTo;
       },
       haltPart: quiet,
+      setLease: quiet,
+      readRecords: () => Buffer.alloc(0),
       cutRun: quiet,
       inspect: async () => ({}),
       load: async () => undefined,
@@ -101,6 +104,7 @@ export function createServices(clock: FakeClock, worker: PooledWorker, fakes: Fa
     unused,
     unused,
     environments as EnvironmentsService,
+    new Contact(clock, { connected: true } as never, store),
     new RecentAborts(clock),
     workers,
     new ScriptLoader(node, clock, code as never, unused),

@@ -27,14 +27,15 @@ export interface PartKey {
   readonly to_item: number;
   readonly tries: number;
 }
-const keyRecord = 'job_no int, generation smallint, kind smallint, from_item bigint, to_item bigint, tries smallint';
+export const keyRecord =
+  'job_no int, generation smallint, kind smallint, from_item bigint, to_item bigint, tries smallint';
 const nameMatch = sql`p.generation = x.generation and p.kind = x.kind and p.from_item = x.from_item and p.to_item = x.to_item and p.tries = x.tries`;
-const keyMatch = sql`p.job_no = x.job_no and ${nameMatch}`;
+export const keyMatch = sql`p.job_no = x.job_no and ${nameMatch}`;
 const keyColumns = sql`p.job_no, p.generation, p.kind, p.from_item, p.to_item, p.tries`;
 
 /** The columns of {@link OpenPartEntity}, for a statement that calls the table `p`. */
 export const openPartColumns = sql`${keyColumns}, p.attempts, p.staged, p.avoid, p.not_before, p.pauses, p.returns, p.needs_memory,
-  p.runs_alone, p.had_speculative_attempt, p.repeat, p.pin, p.last_remote_use`;
+  p.runs_alone, p.had_speculative_attempt, p.repeat, p.pin, p.last_remote_use, p.checkpoint_end`;
 /** The columns of {@link PartEntity}, for a statement that calls the table `p`. */
 export const endedPartColumns = sql`${keyColumns}, p.attempts, p.state, p.busy_ms, p.fatal, p.failure,
   p.slot, p.queued_ms, p.start_ms, p.fetch_ms, p.assigned_at, p.ran_ms`;
@@ -81,6 +82,7 @@ export function fromOpenPartRow(row: OpenPartEntity): StoredPart {
     repeat: row.repeat || undefined,
     pin: row.pin === '' ? undefined : (JSON.parse(row.pin) as Pin),
     remoteUse: row.last_remote_use || undefined,
+    checkpointEnd: row.checkpoint_end ?? undefined,
     ...(row.avoid !== '' && { avoid: row.avoid as NodeId }),
   };
 }

@@ -29,6 +29,9 @@ export class OpenPartEntity extends PartKeyEntity {
   @Column('text') pin!: string;
   /** The field `remoteUse` of the last assignment, or empty. */
   @Column('text') last_remote_use!: '' | 'trial' | 'final';
+  /** JSON of a `StoredCheckpoint`. Only the attempt that resumes the part reads it. */
+  @Column('text', { nullable: true }) checkpoint?: string | null;
+  @Column('bigint', { nullable: true }) checkpoint_end!: number | null;
 }
 
 /** A part that has ended. */

@@ -279,7 +279,7 @@ export const workersExpected = defineAnnouncement(
   { to: 'worker' },
 );
 
-/** The supervisor of an SSH host reports on its node. If this message is lost, the time limits of the leader apply. */
+/** A supervisor reports on one of its nodes. If this message is lost, the time limits of the leader apply. */
 export const hostReported = defineAnnouncement(
   'execution.host-reported',
   hostReportSchema.extend({ node: nodeIdSchema }),

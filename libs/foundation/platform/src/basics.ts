@@ -35,3 +35,4 @@ export { freeMemory } from './free-memory.js';
 export { createStartWait, waitsWithoutLimit } from './service/start-wait.js';
 export { sleep, unlessAborted, waitUntil, yieldTurn } from './waiting.js';
 export { CredentialError, StartError, findClusterHint } from './start-error.js';
+export { StopSignals, stopChild } from './stop-signals.js';

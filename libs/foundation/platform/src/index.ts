@@ -17,9 +17,11 @@ export {
   createJobTraceparent,
 } from './telemetry/job-trace.js';
 export {
+  FINISH_WORK,
   READINESS,
   localReportChannel,
   serviceNames,
+  type FinishWork,
   type Readiness,
   type RunningService,
   type ServiceContext,

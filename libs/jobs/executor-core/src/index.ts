@@ -1,6 +1,6 @@
 export { type AttemptEntry, type AttemptKey, toAttemptKey } from './core/attempt.js';
 export { fitFailures } from './core/batch-failures.js';
-export { attemptsMax, step } from './core/executor.js';
+export { attemptsMax, isLoan, step } from './core/executor.js';
 export { countFreeSlots, countSlotsForPlaces } from './core/slots.js';
 export {
   type ExecutorEffect,

@@ -54,7 +54,7 @@ export class SecretMask {
     };
   }
 
-  hideInFailure<F extends Failure>(failure: F): F {
+  hideInFailure<F extends Pick<Failure, 'message' | 'traceback' | 'hint' | 'itemText' | 'thrown'>>(failure: F): F {
     if (this.#secrets.length === 0) return failure;
     const texts = (['message', 'traceback', 'hint', 'itemText'] as const).flatMap((key) => {
       const text = failure[key];

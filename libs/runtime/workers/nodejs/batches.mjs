@@ -24,7 +24,7 @@ async function runInTurn(channel, state, head, batches) {
   state.startedUpTo(head.from);
   for (let from = head.from; from < head.to && failed < getFailuresMax(head); from += head.batchSize) {
     const to = Math.min(from + head.batchSize, head.to);
-    if (from > head.from && (state.ending.hasBegun || performance.now() >= sliceEnd)) break;
+    if (from > head.from && (state.ending.hasBegun || state.isLeaseOver || performance.now() >= sliceEnd)) break;
     if (!(await receiveItems(channel, batches, to))) break;
     if (head.startsAhead !== undefined) await channel.startWhenPermitted(() => {});
     // The executor first halts the part, and then reads this number. So it knows each item that can still start.

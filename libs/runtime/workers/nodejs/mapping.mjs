@@ -172,7 +172,7 @@ export class Mapper {
   async #flushOrEnd() {
     this.#flushedAt = performance.now();
     await this.flush();
-    const isOver = this.state.ending.hasBegun || performance.now() >= this.sliceEnd;
+    const isOver = this.state.ending.hasBegun || performance.now() >= this.sliceEnd || this.state.isLeaseOver;
     if ((isOver && this.at > this.from) || this.state.hasReached('finish')) throw new Full();
   }
 

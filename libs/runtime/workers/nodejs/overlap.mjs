@@ -102,7 +102,7 @@ export class Overlap {
 
   #isHalted() {
     // A part always runs its first item, because the executor cannot commit a part without any.
-    if (this.state.ending.hasBegun && this.next > this.from) return true;
+    if (this.next > this.from && (this.state.ending.hasBegun || this.state.isLeaseOver)) return true;
     return this.#failed >= this.failuresMax || this.state.hasReached('finish');
   }
 

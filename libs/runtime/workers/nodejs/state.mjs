@@ -1,5 +1,5 @@
 /**
- * The state that the worker and the executor share through a file, without messages. The file contains five numbers of 8 bytes, and can be
+ * The state that the worker and the executor share through a file, without messages. The file contains six numbers of 8 bytes, and can be
  * read after this process has exited.
  */
 import { openSync, readSync, writeSync } from 'node:fs';
@@ -11,11 +11,14 @@ const stopStageAt = 16;
 const stopStages = { finish: 1, report: 2, cancel: 3 };
 const startedAt = 24;
 const counterAt = 32;
+const leaseAt = 40;
+/** A script can replace `Date`, as a test with fake timers does. */
+const { now } = Date;
 const two32 = 2 ** 32;
 
 /**
- * The numbers in the shared file: the current item, the size of the records, the stage of a stop, the end of the started items, and a
- * counter of all other progress. The executor writes the third number.
+ * The numbers in the shared file: the current item, the size of the records, the stage of a stop, the end of the started items, a
+ * counter of all other progress, and the end of the lease. The executor writes the third number and the last.
  */
 export class State {
   path = resolve(file);
@@ -46,6 +49,8 @@ export class State {
   #counter = new Uint32Array(2);
   #counterBytes = new Uint8Array(this.#counter.buffer);
   #flag = new Uint8Array(8);
+  #lease = new BigUint64Array(1);
+  #leaseReadAt = 0;
   #controller = new AbortController();
 
   /** Publishes the current item and the records, so that a crash fails only the right item. This is one write, which takes 0.9 us. */
@@ -98,6 +103,15 @@ export class State {
   hasReached(stage) {
     readSync(this.fd, this.#flag, 0, 8, stopStageAt);
     return (this.#flag[0] ?? 0) >= stopStages[stage];
+  }
+
+  /** Whether the executor has stalled or has lost contact. The part must then start no further item, because it may run elsewhere. */
+  get isLeaseOver() {
+    const nowMs = now();
+    if (nowMs !== this.#leaseReadAt) readSync(this.fd, this.#lease, 0, 8, leaseAt);
+    this.#leaseReadAt = nowMs;
+    const untilMs = Number(this.#lease[0]);
+    return untilMs > 0 && nowMs > untilMs;
   }
 
   get cancelled() {

@@ -58,3 +58,4 @@ export type { StartOptions } from './pool/start-worker.js';
 export { getWorkerModules, precompileWorkerModules } from './python/worker-files.js';
 export { GpuAllocator } from './pool/gpu-allocator.js';
 export { type ProcessTable, measureMemory, readProcessTable } from './pool/process-table.js';
+export { replayRecords, selectRecords } from './protocol/records.js';

@@ -52,13 +52,15 @@ function createRequest(context: PartContext, outcome: PartOutcome, busyMs: numbe
     ...(outcome.kept && { kept: outcome.kept }),
     busyMs,
     ...(outcome.failures.length > 0 && context.mayHaveEffects() && { mayHaveEffects: true }),
+    ...(outcome.failures.length > 1 && spec.options.batchSize !== undefined && { isBatched: true }),
     ...(context.locks.isUsed && { usesLocks: true }),
     ...(assignment.place && { hasPlace: true }),
     ...(assignment.mayEndJob === true ? { mayEndJob: true } : {}),
   };
 }
 
-function toSentFailures(context: PartContext, failures: readonly ItemFailure[]): ItemFailure[] {
+/** Returns the failures in a form that fits into one message. */
+export function toSentFailures(context: PartContext, failures: readonly ItemFailure[]): ItemFailure[] {
   if (context.spec.options.batchSize !== undefined) return fitFailures(failures);
   return failures.map((failure, i) => {
     const named = addFileName(context, failure);

@@ -165,7 +165,12 @@ export function findRefusal(
   if (inDoubt.length > 0) return toFailedCommit(context, toInDoubtOutcome(assignment, inDoubt));
   // Only a sandbox gives a try beyond the retries, and only to one item. A remote node knows nothing about the earlier run.
   const canHaveEffects = !isSandboxed(spec) || assignment.to - assignment.from > 1 || context.mayHaveEffects();
-  const refused = checkRetry(assignment, { retries: spec.options.retries, mayHaveEffects: canHaveEffects });
+  const { retries, batchSize } = spec.options;
+  const refused = checkRetry(assignment, {
+    retries,
+    mayHaveEffects: canHaveEffects,
+    isBatched: batchSize !== undefined,
+  });
   if (refused !== undefined) return toFailedCommit(context, refused);
   const aborted = aborts.list(assignment);
   return aborted.length > 0 ? toAbortedCommit(context, aborted) : undefined;

@@ -40,6 +40,8 @@ export interface PartContext extends AttemptTask {
   readonly run: RunState;
   /** After a restart of the service, the same attempt can run again, and the store must not mix the output of the two runs. */
   readonly runId: string;
+  /** The time at which the assignment has arrived (ms since 1970). */
+  readonly assignedAt: number;
   readonly workers: Pick<WorkersService, 'node' | 'slots' | 'sandbox'>;
   readonly locks: AttemptLocks;
   /** True if the part contains the kept items of a divided part. The worker still knows the range of the divided part. */

@@ -22,6 +22,10 @@ export class PartRecall {
     private readonly signal: AbortSignal,
   ) {}
 
+  get isDividing(): boolean {
+    return this.#dividing !== undefined;
+  }
+
   /** Calls `run` with the sink for the worker. Resolves when no division is in progress. Also rejects with the errors of a dividing commit. */
   async watch(
     worker: PooledWorker,

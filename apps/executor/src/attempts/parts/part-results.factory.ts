@@ -37,7 +37,7 @@ export class PartResultsFactory {
     const objects = this.#createScriptObjects(task, run);
     const onCommit: ResultServices['onCommit'] = (request) => environment.onCommit?.(request);
     const services = { clock, store, outputBudget, fileSpool, logs, locks, starts, objects, onCommit };
-    return new PartResults(services, { ...task, run, workers, runId: this.createId() });
+    return new PartResults(services, { ...task, run, workers, runId: this.createId(), assignedAt: clock.now() });
   }
 
   /** Returns the objects that the script can open and store. */

@@ -1,5 +1,6 @@
 import {
   type BlockHead,
+  type Checkpoint,
   type ItemEnding,
   type ItemFailure,
   type ItemOutput,
@@ -70,8 +71,21 @@ export class PartSink implements WorkSink {
     this.output = new Output(this.#rows, toAttemptRef(context), runId, targets.store, targets.outputBudget, signal);
   }
 
+  /** True if each item before {@link next} has its rows or its failure. */
+  get isSettled(): boolean {
+    return !this.#isExplaining;
+  }
+
   get mayDivide(): boolean {
-    return !this.#isExplaining && !this.#hasGivenUp;
+    return this.isSettled && !this.#hasGivenUp;
+  }
+
+  /** Continues after the items of a checkpoint, whose rows the store has. Must be called before the first result. */
+  resume({ next, failures }: Checkpoint): void {
+    if (this.#rows instanceof StepRows) throw new TypeError('a checkpoint of a part that has none');
+    this.#rows.skip(next - this.next);
+    this.next = next;
+    this.failures.push(...failures);
   }
 
   /** The output of the items of a command. Only a running worker causes a call, so the log is open. */

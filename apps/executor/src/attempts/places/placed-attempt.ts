@@ -117,6 +117,7 @@ export class PlacedAttempt implements OpenAttempt, RunState {
     throwIfStopped(this.#stop.signal);
     const refusal = findRefusal(context, services.aborts);
     if (refusal !== undefined) return refusal;
+    await services.contact.confirm(context);
     this.#results.enter('start');
     const work = toPlacedWork(spec, assignment, page);
     const end = await new Promise<PlacedResult | FailedImport>((resolve, reject) => {
@@ -218,7 +219,11 @@ export class PlacedAttempt implements OpenAttempt, RunState {
   }
 
   describeReturn(): { readonly mayHaveEffects?: boolean } {
-    return this.#seat !== undefined && this.#results.context.mayHaveEffects() ? { mayHaveEffects: true } : {};
+    return this.hasRunningEffects ? { mayHaveEffects: true } : {};
+  }
+
+  get hasRunningEffects(): boolean {
+    return this.#seat !== undefined && !this.early.awaitsPermit && this.#results.context.mayHaveEffects();
   }
 
   getProgress(): AttemptProgress {

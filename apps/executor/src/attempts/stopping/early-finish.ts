@@ -27,7 +27,8 @@ export class NothingFinishedError extends Error {
 export class EarlyFinish {
   #cutAtMs = Number.POSITIVE_INFINITY;
   #worker: StoppableWorker | undefined;
-  #reportMs = reportMs;
+  #overlaps = false;
+  #awaitedPermits = 0;
   #hasBegun = false;
   #onRequest: (() => void) | undefined;
   readonly #timers: Cancel[] = [];
@@ -41,10 +42,15 @@ export class EarlyFinish {
     return this.#cutAtMs < Number.POSITIVE_INFINITY;
   }
 
+  /** Whether the worker runs no item, because it waits for the permit to start one. */
+  get awaitsPermit(): boolean {
+    return this.#awaitedPermits > 0 && !this.#overlaps;
+  }
+
   /** Must be called when the worker gets the items. With `overlaps`, it runs several at once. */
   open(worker: StoppableWorker, overlaps: boolean): void {
     this.#worker = worker;
-    this.#reportMs = overlaps ? overlapReportMs : reportMs;
+    this.#overlaps = overlaps;
     this.#hasBegun = true;
   }
 
@@ -55,7 +61,8 @@ export class EarlyFinish {
   request(graceMs: number | undefined): boolean {
     this.#onRequest?.();
     const worker = this.#worker;
-    const [runMs, sendMs] = graceMs === undefined ? [0, 0] : [Math.max(0, graceMs - reportMs), this.#reportMs];
+    const lastMs = this.#overlaps ? overlapReportMs : reportMs;
+    const [runMs, sendMs] = graceMs === undefined ? [0, 0] : [Math.max(0, graceMs - reportMs), lastMs];
     const cutAtMs = this.clock.monotonic() + runMs + sendMs;
     if (worker === undefined || cutAtMs >= this.#cutAtMs) return this.#hasBegun;
     this.#cutAtMs = cutAtMs;
@@ -66,6 +73,7 @@ export class EarlyFinish {
       this.#timers.push(this.clock.callAfter(sendMs, () => worker.cutRun()));
     };
     this.#timers.push(this.clock.callAfter(runMs, report));
+    this.#cutIfIdle();
     return true;
   }
 
@@ -91,8 +99,20 @@ export class EarlyFinish {
 
   /** Returns permits that no longer arrive after the request. */
   withhold(permits: Permits): Permits {
-    const never = (): Promise<never> => new Promise(() => undefined);
-    return { wait: () => permits.wait().then((permit) => (this.isRequested ? never() : permit)) };
+    const wait: Permits['wait'] = async () => {
+      this.#awaitedPermits += 1;
+      this.#cutIfIdle();
+      const permit = await permits.wait();
+      if (this.isRequested) return new Promise<never>(() => undefined);
+      this.#awaitedPermits -= 1;
+      return permit;
+    };
+    return { wait };
+  }
+
+  /** Such a worker would wait for its permit until the end of the grace time, which can be endless. */
+  #cutIfIdle(): void {
+    if (this.isRequested && this.awaitsPermit) this.#timers.push(this.clock.callAfter(0, () => this.#worker?.cutRun()));
   }
 
   /** Must be called when the run has ended. */

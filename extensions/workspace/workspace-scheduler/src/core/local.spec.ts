@@ -30,7 +30,7 @@ describe('a workspace job', () => {
     const incompatible = { code: 'WORKSPACE_UNAVAILABLE', message, hint: 'Use --sandbox' };
     return cluster.finish(findAttempt(name), { outcome: 'abandoned', unstarted: true, incompatible });
   }
-  const lose = (name: string) => cluster.do({ kind: 'nodeLost', node: parseNodeId(name), reason: 'dead' });
+  const lose = (name: string) => cluster.do({ kind: 'hostReported', node: parseNodeId(name), state: 'died' });
   const listNotes = () => cluster.plans.flatMap(({ notes }) => notes.map(({ message }) => message));
   const findFailure = () => cluster.plans.flatMap(({ advances }) => advances)[0]?.failure;
   const requestNodes = () => report('login', { slots: 0, requestsNodes: true });

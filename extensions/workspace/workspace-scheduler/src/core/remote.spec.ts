@@ -45,7 +45,7 @@ const commit = (name: string, more: Partial<AttemptFinished> = {}): Plan =>
   cluster.finish(listLive(name)[0]!, { busyMs: 60_000, isRemote: name !== 'own', ...more });
 const giveBack = (name: string, incompatible: Failure, more: Partial<AttemptFinished> = {}): Plan =>
   cluster.finish(listLive(name)[0]!, { outcome: 'abandoned', incompatible, ...more });
-const lose = (name: string): Plan => cluster.do({ kind: 'nodeLost', node: parseNodeId(name), reason: 'dead' });
+const lose = (name: string): Plan => cluster.do({ kind: 'hostReported', node: parseNodeId(name), state: 'died' });
 /** Returns the assignments of a plan, such as `lab map:1-2 trial`. */
 const listSent = ({ sends }: Plan): string[] =>
   sends.flatMap(({ node, assignments }) =>

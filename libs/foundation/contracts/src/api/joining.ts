@@ -96,7 +96,7 @@ export const removeNode = defineRoute({
 
 export const reportHost = defineRoute({
   summary:
-    'Tell the leader whether jobs should wait for the node of an SSH host. `das` sends this. The request can be repeated.',
+    'Tell the leader whether jobs should wait for a node that sends no heartbeats. `das` sends this. The request can be repeated.',
   http: 'POST /v1/nodes/{node}/report',
   scope: 'admin',
   request: z.strictObject({ node: nodeIdSchema, ...hostReportSchema.shape }),

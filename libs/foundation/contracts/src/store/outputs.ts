@@ -86,22 +86,6 @@ export const isOutputOfItems = ({ kind, bucket }: Pick<OutputRow, 'kind' | 'buck
   kind === 'map' || kind === 'shuffle' || (kind === 'files' && fileBuckets[bucket] === 'map');
 
 /**
- * Stores output that is too large for the request `commitPart`. The raw bytes of the request are the rows, in order. The output is
- * invisible until the attempt commits. Idempotent. Without rows, the request only checks whether the attempt is live.
- */
-export const stageOutput = defineOperation(
-  'store.stage-output',
-  z.object({
-    attempt: attemptRefSchema,
-    /** Identifies one run of the attempt. A restarted node may run the same attempt again, and the rows of the two runs must not mix. */
-    runId: z.string().max(64).optional(),
-    rows: z.array(outputRowSchema).max(1024),
-  }),
-  z.object({ outcome: z.enum(['staged', 'staleAttempt', 'jobEnded']) }),
-  { from: 'worker', claims: ({ attempt }) => ({ attempt }) },
-);
-
-/**
  * Gives a job results of an earlier job, before it is sealed. The raw bytes of the request are the rows, in order. A submission sends
  * several requests, and the last one has `totals`. Idempotent.
  */
@@ -159,6 +143,48 @@ const unfinishedRangeSchema = rangeSchema.extend({
 });
 export type UnfinishedRange = z.infer<typeof unfinishedRangeSchema>;
 
+/** Maximum size of the field `records` of a checkpoint, before its encoding (bytes). */
+export const checkpointRecordsBytesMax = 256 * 1024;
+
+/** How far a running `map` part with effects has come. If its attempt is lost, the next one commits these items without running them. */
+const checkpointSchema = z.object({
+  next: count('each earlier item of the part has staged rows, or is in `failures`'),
+  failures: z.array(itemFailureSchema).max(batchFailuresMax),
+  records: z
+    .base64()
+    .max(2 * checkpointRecordsBytesMax)
+    .optional()
+    .describe('the outcomes of later items, as the worker has recorded them'),
+  busyMs: z.number().min(0),
+  usesLocks: z.boolean().optional().describe('the script has requested a lock, so only a live attempt may store it'),
+});
+export type Checkpoint = z.infer<typeof checkpointSchema>;
+
+/**
+ * Stores output before the request `commitPart`. The raw bytes of the request are the rows, in order. The output is invisible until the
+ * attempt commits. Idempotent. Without rows, the request only checks whether the attempt may commit.
+ */
+export const stageOutput = defineOperation(
+  'store.stage-output',
+  z.object({
+    attempt: attemptRefSchema,
+    /** Identifies one run of the attempt. A restarted node may run the same attempt again, and the rows of the two runs must not mix. */
+    runId: z.string().max(64).optional(),
+    rows: z.array(outputRowSchema).max(1024),
+    checkpoint: checkpointSchema.optional().describe('replaces the checkpoint of the part'),
+    resumes: z
+      .boolean()
+      .optional()
+      .describe('the run takes over the checkpoint of an earlier run, with its staged rows'),
+  }),
+  z.object({
+    outcome: z.enum(['staged', 'staleAttempt', 'jobEnded']),
+    isReplaced: z.boolean().optional().describe('the attempt was considered lost, and another one runs its part'),
+    checkpoint: checkpointSchema.optional().describe('for `resumes`; omitted if the part has none'),
+  }),
+  { from: 'worker', claims: ({ attempt }) => ({ attempt }) },
+);
+
 /** The fields of a commit that do not depend on its attempt. */
 export const partOutcomeSchema = z.object({
   done: z.array(rangeSchema).max(batchFailuresMax + 1),
@@ -194,6 +220,7 @@ export const commitPart = defineOperation(
       .boolean()
       .optional()
       .describe('the failed items may have had effects, so their retries count as repeats'),
+    isBatched: z.boolean().optional().describe('the job has `batchSize`, so neighbours that fail are retried together'),
     pinsRest: z
       .boolean()
       .optional()

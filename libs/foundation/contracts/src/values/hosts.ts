@@ -8,12 +8,13 @@ const hostsMax = 1_000;
 /** The label of the nodes that a supervisor runs over SSH. */
 export const sshLabel = { via: 'ssh' } as const;
 
-/** A state that only the supervisor of an SSH host knows, because the node sends no heartbeat then. */
+/** A state that only the supervisor of a node knows, because the node sends no heartbeat then. */
 export const hostReportSchema = z.object({
   state: z
     .enum(['starting', 'failed', 'died'])
     .describe('failed: the node could not start; died: its process has ended'),
   reason: z.string().max(limits.messageChars).optional(),
+  epoch: z.string().max(64).optional().describe('for `died`: the epoch in the heartbeats of that process'),
 });
 export type HostReport = z.infer<typeof hostReportSchema>;
 

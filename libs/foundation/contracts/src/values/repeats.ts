@@ -18,6 +18,11 @@ export interface EarlierRun {
 export const mayRunAgain = ({ mayHaveEffects, isLost = false, isRequested = false }: EarlierRun): boolean =>
   isLost || isRequested || !mayHaveEffects;
 
+/** Silence after which work with effects leaves a node whose process may still run (ms). A stall must not repeat a payment. */
+export const effectsSilenceMs = 30_000;
+/** Time for which a node that stops waits for its running items with effects (ms). */
+export const finishItemsMs = 5 * 60_000;
+
 /** The reasons for which an item runs again although its earlier run may have had effects. The status of a job counts these items. */
 export const repeatCauseSchema = z
   .enum(['retry', 'lost', 'speculation'])

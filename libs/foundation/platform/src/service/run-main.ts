@@ -34,7 +34,8 @@ const createProcessHost = (): ProcessHost => ({
 });
 
 /**
- * Runs one service in this process until SIGTERM or SIGINT. A second signal stops the process at once. If the service cannot start, this
+ * Runs one service in this process until SIGTERM or SIGINT. A second signal interrupts its running work, or else ends the process.
+ * If the service cannot start, this
  * function writes the reason to standard error and exits with one of {@link exitCodes}.
  */
 export async function runMain(definition: ServiceDefinition, host: ProcessHost = createProcessHost()): Promise<void> {
@@ -54,26 +55,29 @@ export async function runMain(definition: ServiceDefinition, host: ProcessHost =
 class Shutdown {
   #running: RunningService | undefined;
   #signals = 0;
+  #finishing: AbortController | undefined;
 
   constructor(private readonly host: ProcessHost) {}
 
   onStarted(running: RunningService): void {
     this.#running = running;
-    if (this.#signals > 0) this.#close(running);
+    if (this.#signals > 0) void this.#close(running);
   }
 
   onSignal(): void {
     this.#signals += 1;
+    if (this.#finishing !== undefined) return this.#finishing.abort();
     if (this.#signals > 1) return this.host.exit(exitCodes.failed);
-    if (this.#running !== undefined) this.#close(this.#running);
+    if (this.#running !== undefined) void this.#close(this.#running);
   }
 
-  #close(running: RunningService): void {
+  async #close(running: RunningService): Promise<void> {
+    if (running.finishWork !== undefined) await running.finishWork((this.#finishing = new AbortController()).signal);
+    this.#finishing = undefined;
     const cancel = new SystemClock().callAfter(closeMaxMs, () => this.host.exit(exitCodes.failed));
-    void running.close().then(() => {
-      cancel();
-      this.host.exit(exitCodes.ended);
-    });
+    await running.close();
+    cancel();
+    this.host.exit(exitCodes.ended);
   }
 }
 

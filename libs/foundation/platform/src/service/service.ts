@@ -57,10 +57,19 @@ export interface ServiceDefinition {
 export type Readiness = () => readonly string[] | Promise<readonly string[]>;
 export const READINESS = Symbol('Readiness');
 
+/**
+ * Takes no new work, and resolves when the running work has ended, or soon after `interrupt`. It has a time limit of its own. A module can
+ * provide this function with the token {@link FINISH_WORK}.
+ */
+export type FinishWork = (interrupt: AbortSignal) => Promise<void>;
+export const FINISH_WORK = Symbol('FinishWork');
+
 export interface RunningService {
   readonly name: ServiceName;
   /** Base URL of the HTTP API, if the service has one. */
   readonly url: string | undefined;
+  /** Precedes {@link close} in an orderly stop. The service still handles its messages meanwhile. */
+  readonly finishWork?: FinishWork | undefined;
   close(): Promise<void>;
 }
 

@@ -23,6 +23,8 @@ import { InstanceReporter } from './instance-reporter.js';
 import { createId } from '../ids.js';
 import { type Logger, createLogger } from '../logging.js';
 import {
+  FINISH_WORK,
+  type FinishWork,
   READINESS,
   type Readiness,
   type RunningService,
@@ -147,7 +149,7 @@ async function start(input: StartContext): Promise<RunningService> {
   );
   const { app, url } = await startApplication(definition, context);
   closers.add(() => app.close());
-  const readiness = findReadiness(app);
+  const readiness = findProvider<Readiness>(app, READINESS);
   const readHealth = () => checkHealth(context.bus, readiness);
   await context.bus.handle(defineHealth(definition.name), async () => {
     const { ready, reasons } = await readHealth();
@@ -167,7 +169,8 @@ async function start(input: StartContext): Promise<RunningService> {
     closers.add(() => reporter.stop());
   }
   log.info(url === undefined ? {} : { url }, `${definition.name} is up`);
-  return { name: definition.name, url, close: () => closers.close() };
+  const finishWork = findProvider<FinishWork>(app, FINISH_WORK);
+  return { name: definition.name, url, finishWork, close: () => closers.close() };
 }
 
 /**
@@ -246,13 +249,13 @@ function getLocalHandlers(url: string): LocalHandlers {
 }
 
 /**
- * Returns the readiness check of the service, or undefined if no module provides one. Does not use `app.get`, because that function logs an
+ * Returns the value of an optional provider, or undefined if no module has it. Does not use `app.get`, because that function logs an
  * error if there is no provider.
  */
-function findReadiness(app: ServiceApplication['app']): Readiness | undefined {
+function findProvider<T>(app: ServiceApplication['app'], token: symbol): T | undefined {
   for (const module of app.get(ModulesContainer).values()) {
-    const provider = module.providers.get(READINESS);
-    if (provider !== undefined) return provider.instance as Readiness;
+    const provider = module.providers.get(token);
+    if (provider !== undefined) return provider.instance as T;
   }
   return undefined;
 }

@@ -10,6 +10,8 @@ export interface ExecutorState {
   /** The highest known term. Requests with lower terms are rejected. */
   highestTerm: number;
   draining: boolean;
+  /** The node drains, but still starts the nested jobs that its running items wait for. */
+  lends: boolean;
   /** If true, the output buffer is full and no attempt starts. */
   holdFull: boolean;
   readonly attempts: AttemptTable;
@@ -52,8 +54,8 @@ export type ExecutorEvent =
       readonly succeeded?: boolean;
     }
   | { readonly kind: 'bufferChanged'; readonly full: boolean }
-  /** The node stops and accepts no more attempts. */
-  | { readonly kind: 'draining' }
+  /** The node stops and accepts no more attempts. With `lends`, it still accepts those in lent slots. */
+  | { readonly kind: 'draining'; readonly lends?: boolean }
   /**
    * An operator has drained the node. Its queued attempts return to the leader, because only the leader knows which jobs may still run
    * here.
@@ -101,6 +103,7 @@ export const createExecutor = (slots: number, highestTerm: number, gpus = 0): Ex
   gpus,
   highestTerm,
   draining: false,
+  lends: false,
   holdFull: false,
   attempts: new AttemptTable(slots),
   ended: new Set(),

@@ -196,6 +196,15 @@ describe('the executor', () => {
     expect(run(state, { kind: 'finished', key: key(map(0)) }).did).toEqual([]);
   });
 
+  it('starts only attempts in lent slots while it waits for its running items, and none afterwards', () => {
+    const { state } = run(createExecutor(2, 1), assign(map(0)), { kind: 'draining', lends: true });
+    const loan = (item: number) => ({ ...map(item), slots: 0 });
+    expect(run(state, assign(map(1))).verdict).toBe('draining');
+    expect(run(state, assign({ ...loan(2), isExtra: true })).verdict).toBe('draining');
+    expect(run(state, assign(loan(3))).did).toEqual(['prepare j 3', 'start j 3']);
+    expect(run(state, { kind: 'draining' }, assign(loan(4))).verdict).toBe('draining');
+  });
+
   it('restores attempts with output on disk: they need no slot, do not run again, and end like others', () => {
     const held: ExecutorEvent = { kind: 'restored', assignments: [map(0), map(1)] };
     const { state, did } = run(createExecutor(1, 1), held, assign(map(0), map(2)));

@@ -16,6 +16,9 @@ export const attemptsMax = 4_096;
 /** Maximum number of ended attempts whose keys are kept. */
 export const endedMax = 1_024;
 
+/** Returns whether the attempt runs in the slot of an item that waits for it. */
+export const isLoan = ({ slots, isExtra }: Assignment): boolean => slots === 0 && isExtra !== true;
+
 /** Applies one event. Returns the changed state, and the effects in the order in which they must be performed. */
 export function step(state: ExecutorState, event: ExecutorEvent): Step {
   switch (event.kind) {
@@ -38,7 +41,7 @@ export function step(state: ExecutorState, event: ExecutorEvent): Step {
     case 'bufferChanged':
       return startNext(Object.assign(state, { holdFull: event.full }));
     case 'draining':
-      return returnQueued(Object.assign(state, { draining: true }));
+      return returnQueued(Object.assign(state, { draining: true, lends: event.lends === true }));
     case 'drained':
       return returnQueued(state);
     case 'termRead':
@@ -61,7 +64,8 @@ function restoreAttempts(state: ExecutorState, assignments: readonly Assignment[
 function onAssigned(state: ExecutorState, term: number, assignments: readonly Assignment[]): Step {
   if (term < state.highestTerm) return { ...toStep(state), verdict: 'staleTerm' };
   const effects = raiseTerm(state, term);
-  if (state.draining || state.attempts.size + assignments.length > attemptsMax)
+  const isRefused = state.draining && !(state.lends && assignments.every(isLoan));
+  if (isRefused || state.attempts.size + assignments.length > attemptsMax)
     return { state, effects, verdict: 'draining' };
   for (const assignment of assignments) effects.push(...addAttempt(state, assignment));
   return prependEffects(effects, startNext(state));

@@ -91,6 +91,12 @@ describe('a part with items that have failed together', () => {
     expect(check(2, 0, 0)).toBeUndefined();
   });
 
+  it('runs whole if it is a batch, except in its last retry', () => {
+    const checkBatch = (tries: number) =>
+      checkRetry({ from: 0, to: 2, tries }, { retries: 3, mayHaveEffects: true, isBatched: true })?.unfinished;
+    expect([1, 2, 3].map(checkBatch)).toEqual([undefined, undefined, [range(0, 1), range(1, 2)]]);
+  });
+
   it('fails without a run if no retry is left', () => {
     const failures = [0, 1].map((item) => ({ ...createBystanderFailure(item), item }));
     expect(check(2, 1, 0)).toEqual({ done: [], failures, unfinished: [] });

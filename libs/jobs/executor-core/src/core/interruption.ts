@@ -105,16 +105,17 @@ export function toStoppedOutcome(run: EndedRun): PartOutcome {
 
 /**
  * Returns the outcome of a part that must not run as it is, or undefined if it may. Such a part has items that have failed together, and did
- * not fit into the failures of their commit. Each retry runs alone, so that one item cannot use up the retries of the others.
+ * not fit into the failures of their commit. Each retry runs alone, so that one item cannot use up the retries of the others. A batch
+ * runs whole until its last retry, because most errors of a batch are those of its service.
  */
 export function checkRetry(
   { from, to, ...part }: Range & { readonly tries: number; readonly pauses?: number | undefined },
-  { retries, mayHaveEffects }: { readonly retries: number; readonly mayHaveEffects: boolean },
+  { retries, mayHaveEffects, isBatched }: Pick<EndedRun, 'mayHaveEffects' | 'isBatched'> & { readonly retries: number },
 ): PartOutcome | undefined {
   const range = { from, to };
   const tries = countUsedRetries(part);
   if (mayRunAgain({ mayHaveEffects, isRequested: tries <= retries }))
-    return tries === 0 || to - from === 1
+    return tries === 0 || to - from === 1 || (isBatched === true && tries < retries)
       ? undefined
       : { done: [], failures: [], unfinished: divideIntoItems([range]) };
   const items = listItems([range], limits.failuresPerCommitMax);

@@ -46,10 +46,10 @@ abstract class ItemRows extends Rows {
     this.#from = this.#to = from;
   }
 
-  /** Skips the next item, because it failed. No row includes it. */
-  skip(): void {
+  /** Skips the next items, because they have failed or have rows already. No further row includes them. */
+  skip(items = 1): void {
     this.cut();
-    this.#from = this.#to = this.#to + 1;
+    this.#from = this.#to = this.#to + items;
   }
 
   protected grow(items: number): void {

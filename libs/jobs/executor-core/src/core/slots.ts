@@ -10,7 +10,7 @@ import { type ExecutorEffect, type ExecutorState, type Step, toStep } from './ex
  */
 export function startNext(state: ExecutorState): Step {
   const { attempts } = state;
-  if (state.holdFull || state.draining || attempts.queued.size === 0) return toStep(state);
+  if (state.holdFull || (state.draining && !state.lends) || attempts.queued.size === 0) return toStep(state);
   const effects: ExecutorEffect[] = [];
   let free = findRoom(state);
   let extras = attempts.unshared.values().filter(isExtra).toArray().length;

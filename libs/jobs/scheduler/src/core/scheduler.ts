@@ -306,13 +306,12 @@ function reset(scheduler: SchedulerState, now: number): SchedulerEffect[] {
   scheduler.assigner = new AssignerState(before.config, before.extension, now);
   const { detector } = scheduler.assigner;
   detector.setConnected(before.detector.connected, now);
-  for (const [node, { reason, at, isReserved }] of before.detector.lost)
-    detector.recordLoss(node, reason, at, isReserved);
+  for (const [node, loss] of before.detector.lost) detector.recordLoss(node, loss);
   for (const [node, report] of before.detector.hostReports) detector.recordHostReport(node, report);
   for (const event of queue) {
     if (event.kind === 'connection') detector.setConnected(event.up, now);
     else if (event.kind === 'nodeLost' && !isContradicted(before.nodes, event, now))
-      detector.recordLoss(event.node, event.reason, now);
+      detector.recordLoss(event.node, { reason: event.reason, at: now });
     else if (event.kind === 'heartbeat') detector.recordHeartbeat(event.heartbeat.node);
   }
   const ms = getBackoffMs(resetPauseMs, scheduler.resets, resetPauseMaxMs);

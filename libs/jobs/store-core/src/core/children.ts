@@ -26,7 +26,7 @@ export function isRetried({ retries }: JobFacts, part: StoredPart, { retry }: It
 export function createChildren(job: JobFacts, part: StoredPart, request: CommitRequest, now: number): StoredPart[] {
   const again = request.failures.filter((failure) => isRetried(job, part, failure));
   return [
-    ...joinPauses(again).map(({ from, to, retry }) => {
+    ...joinNeighbours(again, request.isBatched === true).map(({ from, to, retry }) => {
       const pauses = (part.pauses ?? 0) + Number(typeof retry === 'object');
       const child = { ...createPart(part.kind, from, to, part.tries + 1, request.node), pauses };
       const pauseMs = getPauseMs(job, child, retry, `${request.attempt.job} ${child.part}`);
@@ -44,13 +44,19 @@ export function createChildren(job: JobFacts, part: StoredPart, request: CommitR
   ];
 }
 
-/** Neighbours that have asked for the same pause stay in one part, so that a batch runs as a batch again. */
-function joinPauses(failures: readonly ItemFailure[]): Array<Range & Pick<ItemFailure, 'retry'>> {
+/** Neighbours stay in one part if they have asked for the same pause, or have failed alike in a batch. So a batch runs as a batch again. */
+function joinNeighbours(
+  failures: readonly ItemFailure[],
+  isBatched: boolean,
+): Array<Range & Pick<ItemFailure, 'retry'>> {
   const ranges: Array<{ from: number; to: number; retry: ItemFailure['retry'] }> = [];
   for (const { item, retry } of failures) {
     const last = ranges.at(-1);
-    const isSame = typeof retry === 'object' && typeof last?.retry === 'object' && last.retry.pauseMs === retry.pauseMs;
-    if (isSame && last.to === item) last.to += 1;
+    const isSame =
+      typeof retry === 'object' && typeof last?.retry === 'object'
+        ? last.retry.pauseMs === retry.pauseMs
+        : isBatched && last?.retry === retry;
+    if (isSame && last?.to === item) last.to += 1;
     else ranges.push({ from: item, to: item + 1, retry });
   }
   return ranges;

@@ -112,12 +112,14 @@ export function decideCommit({ job, part, request, now }: CommitInput): CommitDe
 
 /**
  * Returns whether a commit must not end the other live attempt of its part. A failure counts only if no other attempt runs, because that
- * attempt can still succeed. A speculative attempt wins only with all items, because the first one is possibly further.
+ * attempt can still succeed. A speculative attempt wins only with all items, because the first one is possibly further. So does an attempt
+ * that was considered lost, because the items that its successor has begun would run once more.
  */
 function mustGiveWay({ attempts }: StoredPart, { attempt, fatal, failures, unfinished }: CommitRequest): boolean {
   const other = attempts.find((a) => a.state === 'live' && a.attempt !== attempt.attempt);
   if (other === undefined) return false;
-  return fatal !== undefined || failures.length > 0 || (unfinished.length > 0 && other.attempt < attempt.attempt);
+  const isFirst = attempts.find((a) => a.state === 'live')?.attempt === attempt.attempt;
+  return fatal !== undefined || failures.length > 0 || (unfinished.length > 0 && !isFirst);
 }
 
 /**

@@ -68,6 +68,8 @@ export interface StoredPart {
   readonly returns?: number | undefined;
   readonly hadSpeculativeAttempt?: boolean | undefined;
   readonly repeat?: RepeatCause | undefined;
+  /** Set if the part has a checkpoint. The items before this one do not run again. */
+  readonly checkpointEnd?: number | undefined;
   readonly pin?: OpenPart['pin'];
   readonly remoteUse?: OpenPart['remoteUse'];
   readonly state: PartState | 'replaced';

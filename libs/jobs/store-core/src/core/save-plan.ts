@@ -66,14 +66,19 @@ export function decideSave(input: SaveInput): SaveDecision {
   for (const act of filterActs(request.attempts)) {
     const started = startAttempt(findPart(act.part), act, request.leaderRef.term, input.now);
     step(act.part, started);
-    if (typeof started !== 'string' && act.repeat !== undefined)
-      repeats.push({ kind: started.kind, from: started.from, to: started.to, cause: act.repeat });
+    if (typeof started !== 'string') repeats.push(...listRepeats(started, act));
   }
   for (const act of filterActs(request.ended)) step(act.part, endAttempt(findPart(act.part), act, input.now));
   const fresh = new Set(made.parts.map(({ part }) => part));
   const inserted = [...parts.values()].filter(({ part }) => fresh.has(part));
   const updated = [...parts.values()].filter(({ part }) => !fresh.has(part));
   return { repeats, inserted, updated, cut: made.cut, stale, refused: [...refused] };
+}
+
+/** A speculative attempt runs all items. Any other attempt commits the checkpoint of its part. */
+function listRepeats(part: StoredPart, { repeat: cause, isSpeculative }: SaveRequest['attempts'][number]): Repeat[] {
+  const from = isSpeculative === true ? part.from : (part.checkpointEnd ?? part.from);
+  return cause === undefined || from === part.to ? [] : [{ kind: part.kind, from, to: part.to, cause }];
 }
 
 /** Accepts new `map` parts only if they continue after the last existing part, without gaps, up to the item `cut`. */

@@ -1,4 +1,5 @@
 import type { Migration } from './migration.js';
+import { checkpoints } from './migrations/checkpoints.js';
 import { consumerGroups } from './migrations/consumer-groups.js';
 import { databaseIdentity } from './migrations/database-identity.js';
 import { deletedRetries } from './migrations/deleted-retries.js';
@@ -32,6 +33,7 @@ export const migrations: readonly Migration[] = [
   tenants,
   deletedRetries,
   redeliveries,
+  checkpoints,
 ];
 
 /** Returns whether the migrations that have run on a database stop before the last one of 0.3.0. A new database has run none. */

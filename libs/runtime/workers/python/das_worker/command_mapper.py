@@ -96,7 +96,7 @@ class CommandMapper(Reporter):
 
     @property
     def has_slice_ended(self) -> bool:
-        return monotonic() >= self.slice_end or self.state.is_part_ending
+        return monotonic() >= self.slice_end or self.state.is_part_ending or self.state.is_lease_over
 
     def return_rest_after_slice(self) -> None:
         """After the time slice of this part, returns the remaining items to the leader."""

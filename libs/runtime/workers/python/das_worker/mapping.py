@@ -53,6 +53,7 @@ class Mapper(Reporter):
     def __init__(self, channel: Channel, script: Script, state: State, head: MapHead) -> None:
         super().__init__(channel, state, head)
         self.script = script
+        self.state = state
         self.view = state.view
         self.records = state.records
         self.first = head['from']
@@ -197,7 +198,8 @@ class Mapper(Reporter):
         """Sends the finished results. Raises Full after a stop, or after the time slice if an item has run."""
         self.flush()
         now = monotonic()
-        if (now >= self.slice_end and self.at > self.first) or self.view[2] >= FINISH:
+        is_over = now >= self.slice_end or self.state.is_lease_over
+        if (is_over and self.at > self.first) or self.view[2] >= FINISH:
             raise Full
         self.due_at = min(now + self.flush_s, self.slice_end)
 

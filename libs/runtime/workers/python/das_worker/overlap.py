@@ -99,7 +99,7 @@ class Overlap:
 
     def _wants_more(self) -> bool:
         # Until the first item ends, the part lasts anyway. So further items start even after the time slice.
-        has_slice_ended = self._ended > 0 and monotonic() >= self._slice_end
+        has_slice_ended = self._ended > 0 and (monotonic() >= self._slice_end or self._state.is_lease_over)
         return self._next < self._to and not has_slice_ended and not self._is_halted()
 
     def _count_room(self) -> int:

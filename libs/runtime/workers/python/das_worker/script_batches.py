@@ -179,7 +179,8 @@ def map_batches(channel: Channel, script: Script, state: State, head: MapHead) -
     first = state.view[3] = head['from']
     while first < head['to'] and failed < get_failures_max(head):
         end = batches.find_end(first)
-        if (first > head['from'] and monotonic() >= slice_end) or not receive_items(channel, batches, end):
+        is_over = monotonic() >= slice_end or state.is_lease_over
+        if (first > head['from'] and is_over) or not receive_items(channel, batches, end):
             break
         if head.get('startsAhead'):
             channel.wait_for_start()

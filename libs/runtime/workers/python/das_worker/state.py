@@ -8,6 +8,7 @@ import mmap
 import os
 import signal
 from contextvars import ContextVar
+from time import time
 
 from .channel import Closed
 from .records import Records
@@ -39,11 +40,12 @@ current: ContextVar[Started | None] = ContextVar('das_item', default=None)
 
 class State:
     """`view[0]`: the current item. `view[1]`: the size of the records. `view[2]`: the stage of a stop. `view[3]`: the
-    end of the started items, if it does not follow from the current one. `view[4]`: a counter of all other progress."""
+    end of the started items, if it does not follow from the current one. `view[4]`: a counter of all other progress.
+    `view[5]`: the end of the lease (ms since 1970), or 0."""
 
     def __init__(self, locks: Locks) -> None:
         self.handle = os.open(FILE, os.O_RDWR)
-        self._map = mmap.mmap(self.handle, 40)
+        self._map = mmap.mmap(self.handle, 48)
         self.view = memoryview(self._map).cast('Q')
         self.view[0] = NO_ITEM
         self.records = Records(self.handle, self.view)
@@ -75,6 +77,12 @@ class State:
     def is_part_ending(self) -> bool:
         """Whether the part must start no further item."""
         return self.view[2] >= FINISH or (self.journal is not None and self.journal.is_closed)
+
+    @property
+    def is_lease_over(self) -> bool:
+        """Whether the executor has stalled or has lost contact. That ends the time slice, because the part may soon run
+        elsewhere."""
+        return 0 < self.view[5] < time() * 1000
 
     @property
     def are_results_discarded(self) -> bool:

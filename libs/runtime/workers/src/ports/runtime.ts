@@ -23,6 +23,8 @@ export interface WorkerStateFile {
   requestStop(stage: StopStage): void;
   /** Like the stage `finish`, until the next {@link reset}. */
   haltPart(): void;
+  /** See {@link RuntimeWorker.setLease}. */
+  setLease(untilMs: number): void;
   readonly mailbox: Mailbox;
   close(): Promise<void>;
 }
@@ -75,6 +77,13 @@ export interface RuntimeWorker {
   readBegunEnd(): number;
   /** Lets no further item of the current part start. {@link readPosition} then shows each item that can still start. */
   haltPart(): void;
+  /**
+   * Ends the time slice of the current part at this time (ms since 1970), unless another call follows. So the worker starts no further
+   * item if the executor stalls.
+   */
+  setLease(untilMs: number): void;
+  /** Returns the outcomes that the worker has recorded. It has possibly sent them since. */
+  readRecords(): Buffer;
   /** Reaches even code that never returns to the event loop. A worker gets no further part afterwards. */
   requestStop(stage: StopStage): void;
   /** Ends the current run with the output that has arrived, although the worker continues. */

@@ -7,7 +7,7 @@ export interface RunFacts {
   readonly next: number;
   /** The run was cut, so the worker can be further than its messages. */
   readonly mayGoOn: boolean;
-  /** The worker has died while it waited for the permit to start an item. */
+  /** The run has ended while the worker waited for the permit to start an item. */
   readonly awaitedStart: boolean;
 }
 

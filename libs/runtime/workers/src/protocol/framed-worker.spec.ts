@@ -28,6 +28,7 @@ function worker(): {
     readRecords: () => Buffer.alloc(0),
     reset: () => undefined,
     haltPart: () => undefined,
+    setLease: () => undefined,
     requestStop: () => undefined,
     mailbox: { post: () => undefined, read: () => '' },
     close: async () => undefined,

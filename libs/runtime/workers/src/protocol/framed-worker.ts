@@ -87,6 +87,14 @@ export class FramedWorker implements RuntimeWorker {
     this.stateFile.haltPart();
   }
 
+  setLease(untilMs: number): void {
+    this.stateFile.setLease(untilMs);
+  }
+
+  readRecords(): Buffer {
+    return this.stateFile.readRecords();
+  }
+
   requestStop(stage: StopStage): void {
     this.isEnding = true;
     this.stateFile.requestStop(stage);
@@ -137,7 +145,9 @@ export class FramedWorker implements RuntimeWorker {
     const { next, isCut } = receiver;
     const records = this.#remains?.records ?? (isCut ? this.stateFile.readRecords() : undefined);
     const isAlive = this.#exit === undefined;
-    const run = { next, mayGoOn: isCut && isAlive, awaitedStart: this.#remains?.awaitedStart === true };
+    // After the end of its run, a worker gets no permit.
+    const awaitedStart = this.#remains?.awaitedStart ?? (isCut && receiver.awaitsStart);
+    const run = { next, mayGoOn: isCut && isAlive && !awaitedStart, awaitedStart };
     this.#begunEnd = findBegunEnd(work.range, this.readPosition(), run);
     if (inputError !== undefined && Math.max(next, this.#begunEnd) === work.range.from) throw inputError.error;
     if (records !== undefined)

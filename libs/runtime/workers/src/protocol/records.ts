@@ -3,10 +3,11 @@
  * nodejs/records.mjs and python/das_worker/records.py. The script can write to the file, so a record is validated like a message.
  */
 import { limits } from '@das/contracts';
+import { tryOr } from '@das/kernel';
 import type { ScriptFailure } from '../core/failures.js';
-import type { Work, WorkSink } from '../ports/work.js';
+import type { WorkSink } from '../ports/work.js';
 import type { Frame } from './frames.js';
-import { RunReceiver } from './run-receiver.js';
+import { type CheckedWork, RunReceiver } from './run-receiver.js';
 import { bytesMaxByLetter, workerMessages } from './worker-messages.js';
 
 const headBytes = 13;
@@ -40,15 +41,44 @@ function parseRecords(records: Buffer, from: number): Recorded {
 }
 
 /**
+ * Returns the records with the outcomes of the items from `from` on, as many as fit into `bytesMax`. `edit` gets each failure, so that it can
+ * hide secrets.
+ */
+export function selectRecords(
+  records: Buffer,
+  from: number,
+  bytesMax: number,
+  edit: (failure: ScriptFailure) => ScriptFailure,
+): Buffer {
+  const selected: Buffer[] = [];
+  let bytes = 0;
+  for (const [item, frame] of parseRecords(records, from).outcomes) {
+    const editFailure = () => Buffer.from(JSON.stringify(edit(itemFailed.decode(frame.payload))));
+    const payload = frame.letter === itemFailed.letter ? tryOr(editFailure, undefined) : frame.payload;
+    if (payload === undefined || bytes + headBytes + payload.length > bytesMax) continue;
+    const head = Buffer.alloc(headBytes, frame.letter);
+    head.writeBigUInt64LE(BigInt(item));
+    head.writeUInt32LE(payload.length, 8);
+    selected.push(head, payload);
+    bytes += headBytes + payload.length;
+  }
+  return Buffer.concat(selected);
+}
+
+/**
  * Passes the recorded outcomes of `work.range` to the sink, in order. An item without one is reported as interrupted if a later item has one, or
  * if it has recorded pieces. @throws the errors of the sink.
  */
-export async function replayRecords(records: Buffer, work: Work, sink: WorkSink): Promise<void> {
+export async function replayRecords(
+  records: Buffer,
+  work: CheckedWork & { readonly batchSize?: number | undefined },
+  sink: WorkSink,
+): Promise<void> {
   const { from, to } = work.range;
   const { outcomes, pieces } = parseRecords(records, from);
   let gaps = 0;
   let hasPassedPieces = false;
-  const batchSize = work.kind === 'map' ? work.batchSize : undefined;
+  const { batchSize } = work;
   const gapsMax = batchSize === undefined ? limits.itemsPerSlotMax : limits.batchedItemsMax;
   for (let item = from; item < to && gaps < gapsMax; item += 1) {
     const frame = outcomes.get(item);
@@ -76,7 +106,7 @@ function toInterrupted(pieces: readonly Buffer[] | undefined): ScriptFailure {
 const ignore = (): void => undefined;
 
 /** Resolves with the item after those of the frame, or with undefined if the frame is invalid. */
-function replayFrame(frame: Frame, work: Work, sink: WorkSink): Promise<number | undefined> {
+function replayFrame(frame: Frame, work: CheckedWork, sink: WorkSink): Promise<number | undefined> {
   return new Promise((resolve, reject) => {
     const resume = (): void => resolve(receiver.next);
     const controls = { confirmBlock: ignore, onAsked: ignore, onAnswered: ignore, pause: ignore, resume };

@@ -7,7 +7,10 @@ import type { Frame } from './frames.js';
 import { type Body, decodeMessage } from './worker-messages.js';
 
 /** The facts of a part against which its frames are checked. */
-type CheckedWork = Pick<Work, 'kind' | 'range'> & { readonly buckets?: number; readonly overlap?: Overlap | undefined };
+export type CheckedWork = Pick<Work, 'kind' | 'range'> & {
+  readonly buckets?: number;
+  readonly overlap?: Overlap | undefined;
+};
 
 export interface Controls {
   /** Informs the worker that its block is stored. */

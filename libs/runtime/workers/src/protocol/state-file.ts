@@ -13,11 +13,12 @@ import {
 
 const closeFile = promisify(close);
 const fileName = '.das-progress';
-const progressBytes = 40;
+const progressBytes = 48;
 const recordedAt = 8;
 const stopStageAt = 16;
 const startedAt = 24;
 const counterAt = 32;
+const leaseAt = 40;
 /** Positions of the question of the mailbox, of its reply, and of the records (bytes). The file grows when they are written. */
 const questionAt = 256;
 const replyAt = 512;
@@ -31,8 +32,8 @@ const noItem = 2n ** 64n - 1n;
 /**
  * Creates the file through which the worker and the executor share state. The worker can map the file into its memory. The executor can
  * read the file even after the worker has exited.
- * The file begins with five numbers of 8 bytes, little endian: [item][size of the records][stop stage][end of the started items][progress].
- * The executor writes the third, and the worker the others.
+ * The file begins with six numbers of 8 bytes, little endian: [item][size of the records][stop stage][end of the started items][progress]
+ * [end of the lease]. The executor writes the third and the last, and the worker the others.
  * @throws the system error; no file is left open.
  */
 export async function openStateFile(context: LaunchContext): Promise<WorkerStateFile> {
@@ -70,6 +71,7 @@ function createStateFile(handle: number): WorkerStateFile {
     reset: () => void (open && reset(handle, stageNumber)),
     requestStop: (stage) => writeStage((stageNumber = Math.max(stageNumber, toStageNumber(stage)))),
     haltPart: () => writeStage(toStageNumber('finish')),
+    setLease: (untilMs) => void (open && writeLease(handle, untilMs)),
     mailbox: createMailbox(handle, () => open),
     close: async () => {
       if (!open) return;
@@ -85,6 +87,9 @@ function createStateFile(handle: number): WorkerStateFile {
 
 const toStageNumber = (stage: StopStage): number => stopStages.indexOf(stage) + 1;
 
+const writeLease = (handle: number, untilMs: number): number =>
+  writeSync(handle, BigUint64Array.of(BigInt(Math.round(untilMs))), 0, 8, leaseAt);
+
 function readItem(numbers: Buffer, at: number): number | undefined {
   const item = numbers.readBigUInt64LE(at);
   return item > Number.MAX_SAFE_INTEGER ? undefined : Number(item);
@@ -92,6 +97,7 @@ function readItem(numbers: Buffer, at: number): number | undefined {
 
 function reset(handle: number, stageNumber: number): void {
   writeSync(handle, BigUint64Array.of(noItem, 0n, BigInt(stageNumber), noItem), 0, counterAt, 0);
+  writeLease(handle, 0);
   if (fstatSync(handle).size > keptBytesMax) ftruncateSync(handle, recordsAt);
 }
 

@@ -166,8 +166,11 @@ export function applyLossReport(state: AssignerState, report: LossReport, now: n
   else removeNode(state, report.node, report.reason, now);
 }
 
-/** Handles a report of the supervisor of an SSH host. It counts until the next report or heartbeat. */
+/** Handles a report of the supervisor of a node. It counts until the next report or heartbeat. */
 export function applyHostReport(state: AssignerState, node: NodeId, report: HostReport, now: number): void {
+  const epoch = state.nodes.get(node)?.epoch || report.epoch;
+  // The node has been restarted since.
+  if (report.epoch !== undefined && report.epoch !== epoch) return;
   state.detector.recordHostReport(node, report);
   if (report.state === 'died') removeNode(state, node, 'its node has ended', now);
   reviewRestrictedJobs(state);
@@ -185,18 +188,20 @@ function assumeSlots({ live, slots }: TrackedNode): void {
 }
 
 /**
- * Ends all attempts on a lost node. Their parts become pending, so the next plan assigns them to other nodes. If the node sends a heartbeat
- * later, the node is added again. A node with a command that runs once stays in the list without slots for a while, because the command
- * possibly continues.
+ * Ends the attempts on a lost node. Their parts become pending, so the next plan assigns them to other nodes. If the node sends a heartbeat
+ * later, the node is added again. A node with attempts that {@link mayReturn} stays in the list without slots, and each tick checks it again.
  */
 function removeNode(state: AssignerState, name: NodeId, reason: string, now: number): void {
   state.stopping.confirm(name, []);
   const node = state.nodes.get(name);
-  state.detector.recordLoss(name, reason, now, node?.isReserved);
+  const isNew = !state.detector.lost.has(name);
+  const silentSince = node && state.detector.findSilenceStart(node);
+  state.detector.recordLoss(name, { reason, at: now, silentSince, isReserved: node?.isReserved });
   if (node === undefined) return;
+  const ended = [...node.live.values()].filter((live) => !mayReturn(state, live, now));
+  if (!isNew && ended.length === 0 && node.live.size > 0) return;
   reviewRestrictedJobs(state);
   assumeSlots(node);
-  const ended = [...node.live.values()].filter((live) => !mayReturn(state, live, now));
   const jobs = new Set(ended.map((live) => live.ref.job));
   for (const live of ended) endAttempt(state, live, reason, now, { cause: 'nodeLost' });
   for (const job of state.jobs.values())
@@ -204,9 +209,8 @@ function removeNode(state: AssignerState, name: NodeId, reason: string, now: num
     else job.extension?.observe({ kind: 'nodeLost', node: name }, now);
   for (const job of jobs)
     state.outbox.notify(job, `${name} is lost (${reason}). Its unfinished items run on another node`);
-  if (node.slots > 0)
-    for (const { ref } of node.live.values())
-      state.outbox.notify(ref.job, `${name}: ${reason}; waiting for it, because its command possibly runs`);
+  for (const job of new Set(isNew ? node.live.values().map(({ ref }) => ref.job) : []))
+    state.outbox.notify(job, `${name}: ${reason}; waiting up to 30 s for it, because its work possibly still runs`);
   state.nodes.setCapacity(node, { slots: 0 });
   if (node.live.size === 0) state.nodes.remove(node);
 }

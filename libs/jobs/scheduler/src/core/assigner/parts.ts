@@ -2,8 +2,10 @@ import {
   type CommittedAttempt,
   type OpenPart,
   type Place,
+  canHaveEffects,
   countRunningItems,
   divideSlots,
+  effectsSilenceMs,
   mayOverlap,
   toAttemptKey,
 } from '@das/contracts';
@@ -50,19 +52,28 @@ export function adoptAttempt(state: AssignerState, job: TrackedJob, part: Tracke
   state.dirtyJobs.add(ref.job);
 }
 
-/**
- * If a node is lost while it runs a command that must run only once, the leader waits this long for the node to return (ms). No other node
- * may run the command, because the command possibly still runs on the lost node.
- */
-const commandReturnMs = 30_000;
-
 /** Returns whether the attempt is a command that runs once. */
 export const runsOnce = ({ jobs }: AssignerState, { ref }: LiveAttempt): boolean =>
   jobs.get(ref.job)?.record.spec.command?.once === true;
 
-/** Returns whether the attempt is a command that runs once and possibly still runs on its lost node. */
-export const mayReturn = (state: AssignerState, live: LiveAttempt, now: number): boolean =>
-  runsOnce(state, live) && now - (state.detector.lost.get(live.node)?.at ?? now) < commandReturnMs;
+/**
+ * Returns whether an attempt on a lost node must stay there for now, because it has effects and possibly still runs. A command that runs
+ * once even waits for a node whose process has ended, because that node can return with its result.
+ */
+export function mayReturn(state: AssignerState, live: LiveAttempt, now: number): boolean {
+  const { detector, jobs, nodes } = state;
+  const { at = now, silentSince = at } = detector.lost.get(live.node) ?? {};
+  if (runsOnce(state, live)) return now - at < effectsSilenceMs;
+  if (now - silentSince >= effectsSilenceMs && now >= detector.graceUntil && detector.connected) return false;
+  const job = jobs.get(live.ref.job);
+  const node = nodes.get(live.node);
+  const hasEnded = detector.hasDied(live.node) || detector.hasSlotlessHeartbeat(live.node, now);
+  if (job === undefined || node === undefined || hasEnded) return false;
+  // A node that stops starts only what it has reported.
+  if (node.draining && !node.reports.attempts.has(toAttemptKey(live.ref))) return false;
+  // A new leader knows no sandbox of a node that was lost before, so the options of the job decide.
+  return live.usesLocks === true || canHaveEffects(job.record.spec, node.isConfined !== false);
+}
 
 /**
  * Ends the attempts of the part that were assigned to lost nodes. A new leader may learn that a node is lost before it loads the parts of

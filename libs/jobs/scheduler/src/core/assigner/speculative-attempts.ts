@@ -84,7 +84,7 @@ function isStraggler(state: AssignerState, { job, part, node }: Located, itemMs:
 }
 
 /** Returns whether the user permits speculative attempts, or the sandbox of the node proves that the job has no effects outside of it. */
-function mayRunTwice(job: TrackedJob, { node, isConfined }: TrackedNode): boolean {
+function mayRunTwice(job: TrackedJob, { node, isConfined = false }: TrackedNode): boolean {
   const { record, extension } = job;
   if (extension?.describeNode(node).forbidsSpeculation || hasLimitedQuota(job)) return false;
   const { speculativeAttempts, gpus = 0, rate } = record.spec.options;

@@ -90,7 +90,7 @@ export function commitRules(given: NewScenario): void {
         { attempt, rows: [{ ...row, bytes: text.length }] },
         new TextEncoder().encode(text),
       );
-      expect(staged).toEqual({ outcome: 'staged' });
+      expect(staged).toEqual({ outcome: 'staged', isReplaced: true });
       expect((await s.commit(job, part, { rows: [mapRow(4, 10)] })).outcome).toBe('committed');
       expect((await s.commit(job, part, { node: node2 }, 2)).outcome).toBe('staleAttempt');
       expect(await s.readOutput(job)).toBe(mapRow(0, 10).text);

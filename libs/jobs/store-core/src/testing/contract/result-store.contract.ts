@@ -18,6 +18,7 @@ import { keyRules } from './keys.contract.js';
 import { resubmissionRules } from './resubmissions.contract.js';
 import { Scenario, type StoreHarness } from './scenario.js';
 import { splitRules } from './split.contract.js';
+import { checkpointRules } from './checkpoints.contract.js';
 import { stagingRules } from './staging.contract.js';
 import { startRules } from './starts.contract.js';
 import { termRules } from './terms.contract.js';
@@ -53,6 +54,7 @@ export function resultStoreContract(name: string, start: () => Promise<StoreHarn
       lastCommitRules,
       resubmissionRules,
       stagingRules,
+      checkpointRules,
       timingRules,
       viewRules,
       commandOutputRules,

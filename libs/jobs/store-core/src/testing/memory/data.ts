@@ -19,6 +19,7 @@ import {
   type Repeat,
   type RepeatCounts,
 } from '@das/contracts';
+import type { StoredCheckpoint } from '../../core/staging.js';
 import { type Clock, type EpochMs, type JobId, type NodeId, type PartId, toEpochMs, move } from '@das/kernel';
 
 import { type JobFacts, type StoredPart, isPartOpen, getOpenFacts } from '../../core/parts.js';
@@ -89,6 +90,8 @@ export interface MemoryJob {
    * row.
    */
   staged: Map<string, Map<string, MemoryRow>>;
+  /** An entry counts only while its part has `checkpointEnd`. */
+  checkpoints: Map<PartId, StoredCheckpoint>;
 }
 
 /** A copy of an object. `stored` is set when the copy is complete. */

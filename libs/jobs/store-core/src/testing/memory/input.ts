@@ -63,6 +63,7 @@ export const createJob: MemoryOperation<'createJob'> = (context, request, raw) =
     parts: new Map(),
     outputs: new Map(),
     staged: new Map(),
+    checkpoints: new Map(),
     inputOf: undefined,
     resultsOf: [],
     kept: 0,

@@ -1,15 +1,16 @@
-import { type OutputRow, type PartKind, type RequestOf, createCancelFailure, isWeak, isJobEnded } from '@das/contracts';
+import { type OutputRow, type PartKind, type RequestOf, createCancelFailure, isWeak } from '@das/contracts';
 import type * as contracts from '@das/contracts';
 import type { PartId } from '@das/kernel';
 import { type Committed, decideCommit, isSameCommit } from '../../core/commit.js';
-import { checkRows, isRowInside } from '../../core/commit-check.js';
+import { isRowInside } from '../../core/commit-check.js';
 import { completesJob, decideAdvance, hasEndedJob, isWholeResult, type PartTally } from '../../core/advance.js';
 import { decideCancel } from '../../core/cancel.js';
 import { addNodeWork } from '../../rules/job-nodes.js';
 import { addRepeats } from '../../core/repeats.js';
 import { decideSave, listOmitted } from '../../core/save-plan.js';
 import { checkKeptResults } from '../../core/input.js';
-import { createPart, toOpenPart, isPartOpen, mayCommit } from '../../core/parts.js';
+import { createPart, toOpenPart, isPartOpen } from '../../core/parts.js';
+import { decideStaging, toCheckpoint } from '../../core/staging.js';
 import { pages, createStagedRowsFault } from '../../rules/reply-pages.js';
 import { sliceRows } from '../../rules/request-checks.js';
 import {
@@ -79,19 +80,23 @@ export const cancelJob: MemoryOperation<'cancelJob'> = (context, request) => {
   return { outcome, job: toJobRecord(job, context) };
 };
 
-export const stageOutput: MemoryOperation<'stageOutput'> = (context, { attempt, runId, rows }, raw) => {
+export const stageOutput: MemoryOperation<'stageOutput'> = (context, request, raw) => {
+  const { attempt, runId, rows } = request;
   const job = requireJob(context, attempt.job);
-  if (isJobEnded(job.state)) return { outcome: 'jobEnded' };
   const part = job.parts.get(attempt.part);
-  if (attempt.generation !== job.generation || !part || !mayCommit(part, attempt.attempt))
-    return { outcome: 'staleAttempt' };
-  checkRows(part, [part], rows);
+  const { reply, checkpoint, resumes } = decideStaging(job, part, request);
+  if (reply.outcome !== 'staged' || !part) return reply;
   const key = toStagedKey(attempt, runId);
-  const staged = new Map(job.staged.get(key));
+  const earlier = resumes === true ? job.checkpoints.get(part.part) : undefined;
+  const staged = new Map(job.staged.get(earlier ? toStagedKey({ ...attempt, ...earlier }, earlier.runId) : key));
   for (const row of toMemoryRows(rows, raw)) staged.set(toOutputKey(row), row);
   if (staged.size > pages.stagedRowsMax) throw createStagedRowsFault();
-  job.staged.set(key, staged);
-  return { outcome: 'staged' };
+  if (staged.size > 0) job.staged.set(key, staged);
+  if (checkpoint !== undefined) {
+    job.checkpoints.set(part.part, checkpoint);
+    job.parts.set(part.part, { ...part, checkpointEnd: checkpoint.next });
+  }
+  return { ...reply, ...(earlier && { checkpoint: toCheckpoint(earlier) }) };
 };
 
 const toStagedKey = ({ part, attempt }: { part: string; attempt: number }, run = ''): string =>

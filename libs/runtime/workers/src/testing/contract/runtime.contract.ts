@@ -5,6 +5,7 @@ import type { FilterScripts, MapScripts, RuntimeScripts } from '../runtime-scrip
 import { failureRules } from './failing.contract.js';
 import { inspectionRules } from './inspection.contract.js';
 import { itemRules } from './items.contract.js';
+import { leaseRules } from './lease.contract.js';
 import { lockRules } from './locks.contract.js';
 import { misbehaviourRules } from './misbehaving.contract.js';
 import { resultRules } from './results.contract.js';
@@ -19,7 +20,7 @@ const mapRules = [itemRules, resultRules, misbehaviourRules];
 
 /** The contract tests that the runtime of every script language must pass. */
 export function runtimeContract(name: string, start: () => Promise<RuntimeHarness>, scripts: RuntimeScripts): void {
-  const all = [...mapRules, failureRules, splitRules, stepRules, inspectionRules, lockRules];
+  const all = [...mapRules, failureRules, splitRules, stepRules, inspectionRules, lockRules, leaseRules];
   describeContract({ name, start, scripts, cannot: {} }, all);
 }
 

@@ -1,4 +1,4 @@
-import { limits, sshLabel, type HostReport } from '@das/contracts';
+import { effectsSilenceMs, limits, sshLabel, type HostReport } from '@das/contracts';
 import { type NodeId, deleteOldest } from '@das/kernel';
 import type { NodeTable } from './node-table.js';
 import type { TrackedNode } from './tracked-node.js';
@@ -14,7 +14,9 @@ export interface LossReport {
 interface Loss {
   readonly reason: string;
   readonly at: number;
-  readonly isReserved: boolean | undefined;
+  /** The start of the silence that led to the loss, if the node was known. */
+  readonly silentSince?: number | undefined;
+  readonly isReserved?: boolean | undefined;
 }
 
 /** A heartbeat outweighs a report of gossip for this time (ms). The next heartbeat is due after one second. */
@@ -29,12 +31,9 @@ const checkMsPerNode = 0.1;
  */
 const backlog = { lateMs: 1_250, nodesMin: 16, timeouts: 5 };
 
-/** Minimum silence after which an SSH host is lost, whatever gossip reports (ms). Wi-Fi and busy servers pause for many seconds. */
-const hostSilenceMs = 30_000;
-
-/** Returns the silence that the node may keep, given the limit for ordinary nodes (ms). */
+/** Returns the silence that the node may keep, given the limit for ordinary nodes (ms). Wi-Fi pauses an SSH host for many seconds. */
 const getSilenceMsMax = ({ labelled }: TrackedNode, usualMs: number): number =>
-  labelled.labels['via'] === sshLabel.via ? Math.max(usualMs, hostSilenceMs) : usualMs;
+  labelled.labels['via'] === sshLabel.via ? Math.max(usualMs, effectsSilenceMs) : usualMs;
 
 /** Returns whether a recent heartbeat contradicts the report. */
 export function isContradicted(nodes: NodeTable, { node, isUnconfirmed }: LossReport, now: number): boolean {
@@ -52,7 +51,7 @@ export class FailureDetector {
   /** Lost nodes that have not sent a heartbeat since their loss. An attempt on such a node ends as soon as it is loaded. */
   readonly lost: ReadonlyMap<NodeId, Loss> = this.#lost;
   readonly #hostReports = new Map<NodeId, HostReport>();
-  /** The latest report about each SSH host that has sent no heartbeat since. */
+  /** The latest report of the supervisor of each node that has sent no heartbeat since. */
   readonly hostReports: ReadonlyMap<NodeId, HostReport> = this.#hostReports;
   connected = true;
   /** No node is considered lost before this time. Set after an election, a reconnect or a pause of this process. */
@@ -83,11 +82,22 @@ export class FailureDetector {
     if (ms > slowMs) this.#slowestSaveMs = Math.max(this.#slowestSaveMs, ms);
   }
 
-  /** Records why and when a node was lost. After several reports, the time of the first one counts. */
-  recordLoss(node: NodeId, reason: string, now: number, isReserved = this.#lost.get(node)?.isReserved): void {
-    const at = this.#lost.get(node)?.at ?? now;
+  /** Records why and when a node was lost. After several reports, the times of the first one count. */
+  recordLoss(node: NodeId, loss: Loss): void {
+    const { at, silentSince, isReserved } = this.#lost.get(node) ?? loss;
     this.#lost.delete(node);
-    deleteOldest(this.#lost.set(node, { reason, at, isReserved }), limits.nodesMax);
+    const merged = { reason: loss.reason, at, silentSince, isReserved: loss.isReserved ?? isReserved };
+    deleteOldest(this.#lost.set(node, merged), limits.nodesMax);
+  }
+
+  /** A silence counts only since this leader could have received a heartbeat. */
+  findSilenceStart({ reports }: TrackedNode): number {
+    return Math.max(reports.lastReceivedAt, this.graceUntil - this.lostMs);
+  }
+
+  /** Returns whether the supervisor of the node has seen its process end. */
+  hasDied(node: NodeId): boolean {
+    return this.#hostReports.get(node)?.state === 'died';
   }
 
   recordHostReport(node: NodeId, report: HostReport): void {

@@ -40,7 +40,7 @@ export class NodeTable extends Table<NodeId, TrackedNode> {
     const { epoch, slots, gpus = 0, workerMemoryBytes, draining, drained = false } = heartbeat;
     this.setCapacity(node, { epoch, slots, gpus, workerMemoryBytes, draining, drained });
     node.newOptions = heartbeat.newOptions;
-    node.isConfined = confinesWorkers(heartbeat);
+    node.isConfined = heartbeat.sandbox && confinesWorkers(heartbeat);
     node.labelled = toLabelledNode(heartbeat.node, heartbeat.id, heartbeat.labels);
   }
 

@@ -69,8 +69,8 @@ export class NodeCapacity {
 export class TrackedNode extends NodeCapacity {
   /** The options that the node knows and that the first release lacks. They change only with the epoch. */
   newOptions: readonly string[] | undefined;
-  /** The sandbox of the node lets a job write only to the folders that the job requests. */
-  isConfined = false;
+  /** The sandbox of the node lets a job write only to the folders that the job requests. Undefined until it reports a sandbox. */
+  isConfined: boolean | undefined;
   /** The labels of the node, for the placement of jobs. */
   labelled: LabelledNode;
   /** Live attempts on the node, by {@link toAttemptKey}. */
