@@ -27,8 +27,8 @@ x-node: &node
   # A container cannot create control groups, so these limits apply to a node and its scripts together.
   mem_limit: ${DAS_NODE_MEMORY:-4g}
   pids_limit: 2048
-  # A node needs up to 12 s to return its work.
-  stop_grace_period: 30s
+  # A node waits up to 5 minutes for its running items with effects, and then needs up to 12 s to return its work.
+  stop_grace_period: 330s
 
 x-environment: &environment
   DAS_SLOTS: ${DAS_SLOTS:-2}

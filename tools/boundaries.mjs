@@ -202,6 +202,7 @@ export const projects = {
       'platform',
       'authority',
       'atomic-fs',
+      'api-client',
       'cluster-home',
       'relay',
       'embedded-servers',

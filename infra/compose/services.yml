@@ -19,7 +19,7 @@ x-service: &service
   security_opt: ['no-new-privileges:true']
   mem_limit: ${DAS_NODE_MEMORY:-4g}
   pids_limit: 2048
-  stop_grace_period: 30s
+  stop_grace_period: 330s
   volumes: ['authority:/setup/nodes', 'admin:/setup/admin:ro']
   # Compose stops the stores last, so they record that the others have left. Otherwise these would count as failed.
   depends_on: { <<: *after-servers, results-store: { condition: service_healthy } }

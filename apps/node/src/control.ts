@@ -1,9 +1,11 @@
-import type { CredentialError } from '@das/platform';
+import type { CredentialError, FinishWork } from '@das/platform';
 
 /** A node with running services. */
 export interface RunningNode {
   /** Base URL of the REST API. Undefined if the node does not run the job-splitter. */
   readonly rest: string | undefined;
+  /** Lets the executor finish its running items, while the other services still work. */
+  readonly finishWork: FinishWork;
   /** Stops the services in the reverse order of their start. */
   stop(): Promise<void>;
 }

@@ -1,9 +1,11 @@
 import { subscribe } from 'node:diagnostics_channel';
+import { once } from 'node:events';
 import { getErrorMessage } from '@das/kernel';
 import {
   type Env,
   ConfigError,
   CredentialError,
+  StopSignals,
   SystemClock,
   commonConfig,
   createLogger,
@@ -48,7 +50,7 @@ export function checkPorts(env: Env): void {
 
 const exitFailed = 1;
 const exitUsage = 2;
-/** Maximum duration of an orderly stop (ms). After this time, the process exits immediately. */
+/** Maximum duration of an orderly stop, apart from the wait for running items (ms). After this time, the process exits immediately. */
 const stopTimeoutMs = 12_000;
 
 /**
@@ -65,20 +67,20 @@ export async function runNode(env: Env): Promise<void> {
   replyToPings();
   subscribe(localReportChannel, (report) => void notifySupervisor({ kind: 'report', report }));
   limitHeapGrowth();
-  let stopping = false;
-  const signalled = new Promise<void>((resolve) => {
-    for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => ((stopping = true), resolve()));
-  });
+  const { stop, interrupt, receive } = new StopSignals();
+  process.on('SIGTERM', receive).on('SIGINT', receive);
+  const signalled = once(stop.signal, 'abort').then(() => undefined);
   try {
     const starting = startNode(env, waitForDatabase(signalled));
-    const node = await Promise.race([starting, signalled.then(() => undefined)]);
+    const node = await Promise.race([starting, signalled]);
     if (node) {
       await notifySupervisor({ kind: 'started', rest: node.rest });
       await signalled;
+      await node.finishWork(interrupt.signal);
     }
     await stopNode(starting);
   } catch (thrown) {
-    if (!stopping) await fail(thrown);
+    if (!stop.signal.aborted) await fail(thrown);
   }
   process.exit(0);
 }

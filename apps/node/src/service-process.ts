@@ -1,10 +1,9 @@
 import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { type Cancel, type Clock, getBackoffMs, succeeds } from '@das/kernel';
 import { type Env, type ServiceName, CredentialError, frozenAfterMs, watchChild } from '@das/platform';
-import { formatProcessTitle } from '@das/platform/basics';
+import { formatProcessTitle, stopChild } from '@das/platform/basics';
 import { type Notice, notifySupervisor } from './control.js';
 
 /** Pause before a service is restarted after its first crash (ms). The pause doubles with each further crash. */
@@ -79,24 +78,20 @@ export class ServiceProcess {
 
   /**
    * Stops the process with SIGTERM. If the process still runs after {@link stopTimeoutMs}, kills it with SIGKILL. Deletes the PID file in
-   * all cases. Further calls have no effect.
+   * all cases. Further calls have no effect. With `interrupt`, the service has time to finish its running work until that signal.
    */
-  async stop(): Promise<void> {
+  async stop(interrupt?: AbortSignal): Promise<void> {
     this.#isStopping = true;
     this.#cancelRestart();
-    await this.#stopChild();
+    await this.#stopChild(interrupt);
     // An error would leave the other services of the node running.
     await succeeds(rm(this.options.pidFile, { force: true }));
   }
 
-  async #stopChild(): Promise<void> {
+  async #stopChild(interrupt: AbortSignal | undefined): Promise<void> {
     const child = this.#child;
     if (!child || child.exitCode !== null || child.signalCode !== null || child.pid === undefined) return;
-    const cancel = this.options.clock.callAfter(stopTimeoutMs, () => child.kill('SIGKILL'));
-    const exited = once(child, 'exit');
-    child.kill('SIGTERM');
-    await exited;
-    cancel();
+    await stopChild(child, { clock: this.options.clock, withinMs: stopTimeoutMs, interrupt });
   }
 
   async #spawn(): Promise<ChildProcess> {

@@ -47,7 +47,11 @@ export async function startInProcess(
     await closeAll(running).catch(() => undefined);
     throw thrown;
   }
-  return { rest: running.find((service) => service.name === 'job-splitter')?.url, stop: () => closeAll(running) };
+  return {
+    rest: running.find((service) => service.name === 'job-splitter')?.url,
+    finishWork: async (interrupt) => void (await Promise.all(running.map(async (one) => one.finishWork?.(interrupt)))),
+    stop: () => closeAll(running),
+  };
 }
 
 const onBrokers = (addresses: readonly string[]): void => void notifySupervisor({ kind: 'brokers', addresses });

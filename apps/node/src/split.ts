@@ -36,5 +36,6 @@ export async function startSplit(
     await Promise.all(services.map((service) => service.stop()));
     throw thrown;
   }
-  return { rest: services.find((service) => service.name === 'job-splitter')?.rest, stop };
+  const find = (name: ServiceName) => services.find((service) => service.name === name);
+  return { rest: find('job-splitter')?.rest, finishWork: async (interrupt) => find('executor')?.stop(interrupt), stop };
 }

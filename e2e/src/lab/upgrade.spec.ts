@@ -61,7 +61,7 @@ async function describeHome(): Promise<Record<string, string>> {
   return { ...digests, tables: hash(tables.stdout) };
 }
 
-afterEach(() => tryDas(['down']));
+afterEach(() => tryDas(['down', '--now']));
 
 it('das cluster restart stops no node if the Node.js of the supervisor cannot start it again', async () => {
   const runtime = join(createTestFolder(), 'node');
@@ -88,7 +88,7 @@ it('das cluster restart stops no node if the Node.js of the supervisor cannot st
 it('das down and das up upgrade a home with a running job, and the old version then changes nothing', async () => {
   using gate = new Gate();
   const job = await startJob(gate);
-  await das('down');
+  await das('down', '--now');
   installation.install('next');
   await das('up', '--detach');
   await das('down');

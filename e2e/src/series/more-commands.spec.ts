@@ -73,7 +73,7 @@ describe('after a reboot', () => {
 it('Ctrl-C in the retry of a waiting job cancels that job', async () => {
   using person = await createPerson();
   const job = (await (await person.hold(toLine(edit, '--detach'))).ended).stdout.trim();
-  await person.run('das down');
+  await person.run('das down --now');
 
   expect(await person.pressCtrlC(await person.hold(`das retry ${job}`))).toMatchObject({ code: 130 });
 
@@ -183,7 +183,7 @@ describe('a job continues', () => {
   it('if the cluster restarts under its client', async () => {
     using person = await createPerson();
     const client = await person.hold(toLine(edit));
-    await person.run('das down');
+    await person.run('das down --now');
 
     await person.finish(startCluster);
 
@@ -194,7 +194,7 @@ describe('a job continues', () => {
   it('after das down only with das retry, if it is detached', async () => {
     using person = await createPerson();
     const job = (await (await person.hold(toLine(pack, '--detach'))).ended).stdout.trim();
-    const { stdout, stderr } = await person.run('das down');
+    const { stdout, stderr } = await person.run('das down --now');
     expect(stdout + stderr).toContain(`das job resume ${job}`);
     person.open();
 
@@ -222,7 +222,7 @@ describe('a job continues', () => {
 describe('after a restore', () => {
   const backUp = 'das cluster backup backup.tar.gz';
   const restore = `set +a; home=$(das env --for-client | sed -E 's/.*"home":"([^"]+)".*/\\1/')
-    das down && mv "$home" "$(mktemp -d)" && das cluster restore backup.tar.gz && ${startCluster}`;
+    das down --now && mv "$home" "$(mktemp -d)" && das cluster restore backup.tar.gz && ${startCluster}`;
 
   it('nothing continues a job that ran during the backup, and the advice completes its work', async () => {
     using person = await createPerson();

@@ -35,7 +35,7 @@ const faults: Record<string, (client: Client, person: Person) => unknown> = {
   'a kill': (client) => client.signal('SIGKILL'),
   'a reboot': (_, person) => person.reboot(),
   'das down, and a hangup': async (client, person) => {
-    await person.run('das down');
+    await person.run('das down --now');
     client.signal('SIGHUP');
   },
 };

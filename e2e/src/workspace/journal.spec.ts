@@ -53,7 +53,7 @@ ${run} --resume :::: ~/items > /dev/null & held 30; das cancel last >&2; wait $!
 das retry last > /dev/null & held 50; ${run} --resume :::: ~/items && exit 1
 kill_worker 50; open 50
 held 70; kill_node 70; open 70
-held 90; das down >&2; open 90; das up --nodes 1 --detach >&2
+held 90; das down --now >&2; open 90; das up --nodes 1 --detach >&2
 held 110; cancel_with_node 110; wait $! || das retry last`);
     expect({ code, isComplete: stdout === count(140), stderr }).toMatchObject({ code: 0, isComplete: true });
     expect(listRepeated(terminal)).toEqual(gates);

@@ -1,5 +1,7 @@
+import type { ClusterClient } from '@das/api-client';
 import { type NodeFilter, type NodeQuery, type NodeView, api, limits } from '@das/contracts';
 import { formatBytes } from '@das/kernel';
+import { waitUntil } from '@das/platform/basics';
 import type { Context, GlobalOptions } from '../context.js';
 import { formatTable } from '../core/format.js';
 import { addSummary, formatMembers } from '../output/cluster/node-lists.js';
@@ -39,13 +41,29 @@ export const listWarnings = (list: readonly NodeView[]): string[] =>
 /** `das node drain NODE` and `das node resume NODE`. The requests are idempotent. */
 export const setDrained =
   (action: 'drain' | 'resume') =>
-  async (context: Context, node: string): Promise<void> => {
+  async (context: Context<GlobalOptions & { readonly wait?: boolean }>, node: string): Promise<void> => {
     const client = await context.createClient();
     const changed = await client.call(api[`${action}Node`], { node });
-    const text =
-      changed.drained === true ? 'is drained: running work continues, and no new work starts' : 'gets new work';
+    const isWaiting = context.options.wait === true;
+    if (isWaiting) await waitUntilIdle(context, client, changed.name);
+    const work = isWaiting ? 'its work has finished' : 'running work continues';
+    const text = changed.drained === true ? `is drained: ${work}, and no new work starts` : 'gets new work';
     await context.print(changed, `${changed.name} ${text}`);
   };
+
+/** The counts come from heartbeats. One that shows the node as drained has all attempts that the node has accepted before. */
+async function waitUntilIdle({ clock, note }: Context, client: ClusterClient, name: string): Promise<void> {
+  let shown = 0;
+  const isIdle = async (): Promise<boolean> => {
+    const node = (await client.call(api.listNodes, { name })).nodes.find((one) => one.name === name);
+    if (node === undefined || node.state === 'left') return true;
+    if (node.drained !== true && shown > 0) throw new Error(`${name} gets new work again, because it was resumed`);
+    const parts = node.running + node.queued + (node.committing ?? 0);
+    if (parts > 0 && node.drained === true && parts !== shown) note(`waiting for ${(shown = parts)} of its parts`);
+    return node.drained === true && node.state === 'alive' && parts === 0;
+  };
+  await waitUntil(isIdle, { clock, withinMs: Number.POSITIVE_INFINITY, everyMs: 500 });
+}
 
 const columns = 'NODE STATE SLOTS RUNNING QUEUED CORES MEMORY GPUS PYTHON SANDBOX REST LABELS VERSION'.split(' ');
 

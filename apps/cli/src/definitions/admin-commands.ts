@@ -73,10 +73,8 @@ export function addMaintenanceCommands(program: Command, bound: Bind): void {
   cluster
     .command('restart')
     .description('restart the nodes of this machine with the installed version; NATS and Postgres keep running')
-    .option(
-      '--rolling',
-      'restart one node at a time and the leader last, so that the cluster stays available; running items begin again, so drain first to keep them',
-    )
+    .option('--rolling', 'restart one node at a time and the leader last, so that the cluster stays available')
+    .option('--now', 'interrupt the running items with effects, which otherwise get up to 5 minutes to finish')
     .action(bound(async () => (await import('../commands/maintenance/restart.js')).restartNodes));
   cluster
     .command('backup <file>')

@@ -33,8 +33,9 @@ export function addStartCommands(program: Command, bound: Bind): void {
     .command('down')
     .summary('stop the local cluster, or the node that has joined one')
     .description(
-      'Stop the local cluster, or the node that has joined one. Items that do not finish within 2 s run again later; `das node drain` lets them finish first.',
+      'Stop the local cluster, or the node that has joined one. Running items with effects get up to 5 minutes to finish, and all others run again later.',
     )
+    .option('--now', 'interrupt the running items, which then run again')
     .action(bound(async () => (await import('../commands/down.js')).stopCluster));
 }
 
@@ -109,6 +110,7 @@ export function addNodeCommands(program: Command, bound: Bind): void {
   node
     .command('drain <node>')
     .description('stop new work on a node, even after the node restarts; running work continues')
+    .option('--wait', 'wait until the node has finished and stored its running work')
     .action(bound(async () => (await import('../commands/nodes.js')).setDrained('drain')));
   node
     .command('resume <node>')

@@ -1,4 +1,4 @@
 // @tier release
 import { testEffects } from './property.js';
 
-testEffects({ calm: 120, losses: 16 }, 1);
+testEffects({ calm: 120, pauses: 6, losses: 16 }, 1);

@@ -1,4 +1,4 @@
 // @tier ci
 import { testEffects } from './property.js';
 
-testEffects({ calm: 12, losses: 2 });
+testEffects({ calm: 12, pauses: 1, losses: 2 });

@@ -5,7 +5,10 @@ import { counterForTests } from './counter.js';
 import { type Scenario, checkScenario, drawScenarios } from './scenarios.js';
 
 /** Declares one test for each random job. A failure shows the whole scenario. */
-export function testEffects(runs: { readonly calm: number; readonly losses: number }, offset = 0): void {
+export function testEffects(
+  runs: { readonly calm: number; readonly pauses: number; readonly losses: number },
+  offset = 0,
+): void {
   const counter = counterForTests();
   const testEach = (running: TestCluster, scenarios: fc.Arbitrary<Scenario>, count: number): void =>
     it.each(Array.from({ length: count }, (_, index) => offset * 1_000 + index))('scenario %i', (index) =>
@@ -20,8 +23,12 @@ export function testEffects(runs: { readonly calm: number; readonly losses: numb
     testEach(running, drawScenarios('none', 'none', 'cancel', 'drain'), runs.calm);
   });
 
-  describe('the status covers each item that has run again after the loss of a node', () => {
+  describe('with real detectors', () => {
     const running = clusterForTests({ nodes: 2, detectors: 'real' });
-    testEach(running, drawScenarios('kill', 'restart'), runs.losses);
+    describe.each(['stop', 'stall'] as const)('the %s of a node repeats no item', (event) =>
+      testEach(running, drawScenarios(event), runs.pauses),
+    );
+    describe('the status covers each item that has run again after the loss of a node', () =>
+      testEach(running, drawScenarios('kill', 'restart'), runs.losses));
   });
 }

@@ -1,8 +1,9 @@
 /* Random jobs with real workers, whose effects a server outside the cluster counts. */
 import { api } from '@das/contracts';
 import * as fc from 'fast-check';
-import { type TestCluster, restoreCluster } from '../../support/harness.js';
-import type { Counter, Order } from './counter.js';
+import { type TestCluster, restoreCluster, script, sleepy, until, waitForEnd } from '../../support/harness.js';
+import type { Rest } from '../../support/rest.js';
+import type { Counter, Effects, Order } from './counter.js';
 import { type ProgramName, listFailed, listReported, programs, toEffectJob } from './programs.js';
 
 const optional = <T>(...values: T[]) => fc.constantFrom(undefined, ...values);
@@ -40,7 +41,7 @@ export const drawScenarios = <Event extends string>(...events: Event[]) =>
       placement: optional({ name: ['node-2'] }),
     }),
   });
-type Event = 'none' | 'cancel' | 'drain' | 'kill' | 'restart';
+type Event = 'none' | 'cancel' | 'drain' | 'stop' | 'stall' | 'kill' | 'restart';
 export type Scenario = ReturnType<typeof drawScenarios<Event>> extends fc.Arbitrary<infer Drawn> ? Drawn : never;
 
 function toOptions({ program, options, troubles: drawn, event, isShared }: Scenario) {
@@ -49,17 +50,43 @@ function toOptions({ program, options, troubles: drawn, event, isShared }: Scena
     ...options,
     retryDelayMs: 0,
     ...(hangs && { timeoutMs: 1_000 }),
-    ...((event === 'drain' || event === 'kill') && { placement: undefined }),
+    ...(['drain', 'stop', 'stall', 'kill'].includes(event) && { placement: undefined }),
     ...(program === 'command' ? { itemsPerSlot: undefined } : { shareWorkers: isShared }),
   };
 }
+
+/** Stalls the node until gossip has declared it dead, and the leader has missed its heartbeats. */
+async function stall(rest: Rest, pid: number): Promise<void> {
+  process.kill(pid, 'SIGSTOP');
+  const isDead = async () => (await rest.nodes()).some(({ name, state }) => name === 'node-2' && state === 'dead');
+  await until('node-2 is dead', isDead)
+    .then(() => rest.submit(toProbe()))
+    .then(({ id }) => waitForEnd(rest, id))
+    .finally(() => process.kill(pid, 'SIGCONT'));
+}
+
+/** Only a leader that has dealt with the loss can end this job, because it has several parts. */
+const toProbe = () => ({ code: script(sleepy(0.5)), input: { range: [0, 4] }, itemsPerPart: 1 });
 
 async function cause(running: TestCluster, event: Event, job: Promise<{ id: string }>): Promise<void> {
   const node = running.cluster.getNode('node-2');
   if (event === 'cancel') await running.node(1).cancel((await job).id);
   if (event === 'drain') await running.node(1).call(api.drainNode, { node: 'node-2' });
+  if (event === 'stall') await stall(running.node(1), node.pid);
   if (event === 'kill' || event === 'restart') await node.kill('SIGKILL');
   if (event === 'restart') await node.restart();
+}
+
+/** Retries the same job twice. No item with a result may run again. */
+async function checkRetries(running: TestCluster, effects: Effects, job: string, failed: number[]): Promise<void> {
+  const rest = running.node(1);
+  for (let round = 0, open = failed; round < 2 && failed.length > 0; round += 1) {
+    const countRuns = () => [...effects.runs].filter(([item]) => !open.includes(item)).map(([, runs]) => runs.length);
+    const before = countRuns();
+    const retry = await running.waitForEnd((await rest.call(api.retryJob, { job }, { upload: {} })).id);
+    expect(countRuns()).toEqual(before);
+    open = await listFailed(rest, retry);
+  }
 }
 
 /** Runs a job on two nodes, and compares its effects with its retries and its status. */
@@ -69,8 +96,12 @@ export async function checkScenario(running: TestCluster, counter: Counter, scen
   const rest = running.node(1);
   let caused: Promise<void> | undefined;
   const effects = counter.open(async (item, run) => {
-    if (effects.total === (at % items) + 1) await (caused = cause(running, event, submitted));
-    return scenario.troubles.find((one) => one.item % items === item && run < one.times)?.order ?? { ms };
+    const order = scenario.troubles.find((one) => one.item % items === item && run < one.times)?.order ?? { ms };
+    if (effects.total !== (at % items) + 1) return order;
+    if (event !== 'stop') return (caused = cause(running, event, submitted)).then(() => order);
+    caused = running.cluster.getNode('node-2').kill('SIGTERM');
+    // The item outlasts the time that a stop gives to work without effects.
+    return { ...order, ms: 2_500 };
   });
   const submitted = rest.submit(toEffectJob(program, effects, items, options));
   try {
@@ -80,8 +111,10 @@ export async function checkScenario(running: TestCluster, counter: Counter, scen
     const reported = await listReported(rest, view.id);
     expect(reported).toEqual(expect.arrayContaining(effects.listAbove(1)));
     expect(view.repeated?.items ?? 0).toBe(reported.length);
-    if (!isLoss) expect(view.repeated?.byCause.lost).toBeUndefined();
-    if (!isLoss && options.retries === 0) expect(reported).toEqual([]);
+    // A leader that stops or stalls cannot tell its successor which of its last assignments have not begun.
+    const isExact = !isLoss && event !== 'stop' && event !== 'stall';
+    if (isExact) expect(view.repeated?.byCause.lost).toBeUndefined();
+    if (isExact && options.retries === 0) expect(reported).toEqual([]);
     expect([...effects.runs].filter(([, runs]) => runs.slice(1).includes(false))).toEqual([]);
     if (view.state === 'cancelled') return;
     const failed = await listFailed(rest, view);
@@ -90,6 +123,7 @@ export async function checkScenario(running: TestCluster, counter: Counter, scen
       expect(failed).toEqual([]);
       expect(effects.runs.size).toEqual(items);
     }
+    await checkRetries(running, effects, view.id, failed);
   } finally {
     await caused;
     if (event === 'drain') await rest.call(api.resumeNode, { node: 'node-2' });

@@ -49,7 +49,7 @@ it('lets the items in the places of a drained node finish, and fills no free pla
   expect(effects.listAbove(1)).toEqual([]);
 });
 
-it('repeats only the unfinished items in the places of a node that shuts down, and reports them', async () => {
+it('repeats only the unfinished items in the places of a node that is stopped at once, and reports them', async () => {
   const { ids, effects, release } = await startHeldJobs();
   release(0, 5);
   await listEnds(ids.slice(0, 5));

@@ -18,7 +18,7 @@ spec:
     spec:
       {{- include "das.pod" (list . "control" .Values.control) | nindent 6 }}
       {{- include "das.spread" (list . "control") | nindent 6 }}
-      terminationGracePeriodSeconds: 30
+      terminationGracePeriodSeconds: 330
       containers:
         - name: node
           image: {{ include "das.image" . }}

@@ -19,7 +19,7 @@ spec:
       labels: {{ $labels }}
     spec:
       {{- include "das.pod" (list . "worker" .Values.worker) | nindent 6 }}
-      terminationGracePeriodSeconds: 30
+      terminationGracePeriodSeconds: 330
       containers:
         - name: node
           image: {{ with .Values.worker.image }}{{ quote . }}{{ else }}{{ include "das.image" . }}{{ end }}

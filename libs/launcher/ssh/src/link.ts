@@ -19,7 +19,10 @@ export const widenWindow = (session: Http2Session): void => session.setLocalWind
 export const pingEveryMs = 5_000;
 
 /** The reply to `/order`. Unlike GOAWAY, `stop` lets the node open the tunnels that it needs to leave in order. */
-export const orderSchema = z.object({ kind: z.literal('stop') });
+export const orderSchema = z.object({
+  kind: z.literal('stop'),
+  finishesItems: z.boolean().optional().describe('running items may finish, as long as the link is open'),
+});
 export type Order = z.infer<typeof orderSchema>;
 
 /** The node restarts if its plan changes. */

@@ -25,8 +25,8 @@ export interface Cluster {
   getNode(name: string): NodeHandle;
   /** Opens a raw connection to the broker, or to an API that accepts TLS. It grants no right. Rejects if no server accepts it in 5 s. */
   openTunnel(target: Target): Promise<Duplex>;
-  /** Stops the nodes, then the servers. Can be called more than once. */
-  stop(): Promise<void>;
+  /** Stops the nodes, then the servers. With `interrupt`, running items with effects may finish until that signal. Can be called again. */
+  stop(interrupt?: AbortSignal): Promise<void>;
 }
 
 /** The caller aborted the start. All processes are stopped. */

@@ -121,7 +121,8 @@ class LocalCluster implements Cluster {
     ]);
   }
 
-  stop(): Promise<void> {
+  stop(interrupt?: AbortSignal): Promise<void> {
+    this.#nodes.interrupt ??= interrupt;
     this.#phase = 'stopping';
     this.#cancelNotes();
     this.#stateFile.stopRestoring();

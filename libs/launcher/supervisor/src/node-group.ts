@@ -4,7 +4,8 @@ import { getSettingsFile, getTokenFile, saveRefusal } from '@das/cluster-home';
 import { findStablePort } from '@das/embedded-servers';
 import { getErrorMessage, parseNodeId, startLimitMs } from '@das/kernel';
 import { type CredentialError, type Env, type Gpu, replaceFile, waitsWithoutLimit } from '@das/platform/basics';
-import { createNodeEnvironment, nodeProgram } from './cluster-options.js';
+import { createNodeEnvironment, findLocalUrl, nodeProgram } from './cluster-options.js';
+import { reportDeath } from './death-reports.js';
 import type { Component } from './lifecycle.js';
 import { chooseRestPorts, keepPorts } from './machines/kept-ports.js';
 import type { Machine, MachineContext } from './machines/machine.js';
@@ -14,6 +15,9 @@ import { findLastStage, formatSettingsFile, listOmittedServices, predictRestUrl 
 /** The nodes of one machine. `start` only creates them, so that a watch can begin before {@link run} and end before `stop`. */
 export class NodeGroup implements Component {
   all: readonly NodeProcess[] = [];
+  /** If set, the running items with effects may finish during the stop, until this signal. */
+  interrupt: AbortSignal | undefined;
+  readonly #stopped = new AbortController();
 
   constructor(
     private readonly context: MachineContext & { readonly getGpus: () => readonly Gpu[] },
@@ -56,7 +60,8 @@ export class NodeGroup implements Component {
   async stop(): Promise<void> {
     // A node may wait for the renewal of its credential.
     this.machine.joined?.stop();
-    await Promise.allSettled(this.all.map((node) => node.stop()));
+    this.#stopped.abort();
+    await Promise.allSettled(this.all.map((node) => node.stop(this.interrupt)));
     await Promise.allSettled(this.all.map(({ name }) => rm(getSettingsFile(this.context.home, name), { force: true })));
   }
 
@@ -73,7 +78,7 @@ export class NodeGroup implements Component {
 
   #createNode(name: string, index: number, port: number | undefined, more: Partial<NodeOptions> = {}): NodeProcess {
     const { options, home, watch } = this.context;
-    return new NodeProcess({
+    const node: NodeProcess = new NodeProcess({
       ...watch,
       name: parseNodeId(name),
       program: options.program ?? options.env['DAS_NODE_PROGRAM'] ?? nodeProgram,
@@ -82,8 +87,21 @@ export class NodeGroup implements Component {
       onBrokers: (addresses) => this.machine.broker.recordServers?.(addresses),
       joined: this.machine.joined,
       isPatient: waitsWithoutLimit(options.env),
+      // A machine that has joined has no token for the report. The leader learns of the death when the node is back.
+      ...(this.machine.joined === undefined && { onDeath: (epoch) => this.#reportDeath(node, epoch) }),
       ...more,
     });
+    return node;
+  }
+
+  #reportDeath(node: NodeProcess, epoch: string): void {
+    const { options, home, watch, getToken } = this.context;
+    const listUrls = (): string[] =>
+      this.all.flatMap(({ pid, state, rest }) =>
+        pid !== node.pid && state === 'ready' && rest ? (findLocalUrl(options, rest) ?? rest) : [],
+      );
+    const reporter = { home, token: getToken(), clock: watch.clock, listUrls, stopped: this.#stopped.signal };
+    void reportDeath(reporter, node, epoch);
   }
 
   /** Each restart calls it, because addresses can change. */

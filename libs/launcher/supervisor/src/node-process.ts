@@ -1,35 +1,19 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync } from 'node:fs';
-import { type LocalReport, localReportSchema } from '@das/contracts';
-import { endProcess } from '@das/cluster-home';
-import { type Cancel, DasError, type NodeId, getErrorMessage, redactUrls, startLimitMs } from '@das/kernel';
-import { CredentialError, formatProcessTitle, frozenAfterMs, watchChild, sleep } from '@das/platform/basics';
+import type { LocalReport } from '@das/contracts';
+import { endProcess, hasExited } from '@das/cluster-home';
+import { type Cancel, type Clock, DasError, type NodeId, getErrorMessage, redactUrls, startLimitMs } from '@das/kernel';
+import { CredentialError, formatProcessTitle, frozenAfterMs, watchChild, sleep, stopChild } from '@das/platform/basics';
 import { type WatchOptions, openLog, planRestart, readLastLine } from '@das/embedded-servers';
-import { z } from 'zod';
+import { noticeSchema } from './node-notices.js';
 import type { StartStage } from './omitted-services.js';
 import { ReadyProbe } from './ready-probe.js';
 
 /**
- * Maximum time for a node to stop (ms). After that, it is killed. The time is long enough for its services to close their connections and
- * files.
+ * Maximum time for a node to stop, apart from its wait for running items (ms). After that, it is killed. The time is long enough for its
+ * services to close their connections and files.
  */
 const stopWithinMs = 15_000;
-
-/** Messages that a node process sends over its IPC channel. */
-const noticeSchema = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('configured') }),
-  z.object({ kind: z.literal('started'), rest: z.string().optional() }),
-  z.object({ kind: z.literal('brokers'), addresses: z.unknown() }),
-  z.object({ kind: z.literal('report'), report: localReportSchema }),
-  z.object({ kind: z.literal('services'), pids: z.record(z.string(), z.int()) }),
-  z.object({ kind: z.literal('retired'), message: z.string() }),
-  z.object({
-    kind: z.literal('failed'),
-    message: z.string(),
-    isFinal: z.boolean().optional(),
-    refusal: z.object({ cause: z.string(), next: z.string() }).optional(),
-  }),
-]);
 
 export type NodeState = 'starting' | 'ready' | 'down' | 'stopped';
 
@@ -53,7 +37,7 @@ export interface NodeHandle {
    */
   kill(signal: NodeJS.Signals): Promise<void>;
   /**
-   * Stops the node if it is running, and starts it again.
+   * Stops the node if it is running, without a wait for its items, and starts it again.
    * @throws Error with the reason if it does not become ready. After an error, the node is not running.
    */
   restart(): Promise<void>;
@@ -73,6 +57,8 @@ export interface NodeOptions extends WatchOptions {
   readonly isPatient?: boolean;
   /** Receives the addresses that the NATS servers have announced to the node. They are not validated. */
   readonly onBrokers?: (addresses: unknown) => void;
+  /** Called when a process has exited without an orderly stop. `epoch` is that of its executor. */
+  readonly onDeath?: (epoch: string) => void;
   /** For a node that has joined. `prepare` runs before each start, and renews the credential while `needsRenewal` is true. */
   readonly joined?: { prepare(): Promise<void>; needsRenewal(): boolean } | undefined;
 }
@@ -156,14 +142,17 @@ export class NodeProcess implements NodeHandle {
     });
   }
 
-  /** Stops the node. Kills it if it still runs after {@link stopWithinMs}. Can be called more than once. */
-  async stop(): Promise<void> {
-    await this.#end('SIGTERM');
+  /** Stops the node. Its running items with effects may finish until `interrupt`, if that is given. Can be called more than once. */
+  async stop(interrupt?: AbortSignal): Promise<void> {
+    await this.#end((child, limit) =>
+      stopChild(child, { ...limit, interrupt, isFinishing: () => !!this.report?.stopNote }),
+    );
     this.#setState('stopped');
   }
 
   async kill(signal: NodeJS.Signals): Promise<void> {
-    await this.#end(signal);
+    if (signal === 'SIGTERM') await this.stop(new AbortController().signal);
+    else await this.#end((child, limit) => endProcess(child, signal, limit));
     this.#setState('down');
   }
 
@@ -241,8 +230,9 @@ export class NodeProcess implements NodeHandle {
         stdio: ['ignore', log, log, 'ipc'],
         env: { ...createEnv(), ...(this.rest === undefined ? {} : { DAS_REST_PORT: new URL(this.rest).port }) },
       });
-      child.once('exit', () => {
+      child.once('exit', (code) => {
         if (this.#child === child) {
+          if (code !== 0 && this.report?.epoch !== undefined) this.options.onDeath?.(this.report.epoch);
           this.#child = undefined;
           this.report = undefined;
           this.services = {};
@@ -283,9 +273,11 @@ export class NodeProcess implements NodeHandle {
   }
 
   #save(facts: Partial<Pick<NodeProcess, 'report' | 'services'>>): void {
+    const { stopNote } = facts.report ?? {};
+    if (stopNote !== undefined && stopNote !== this.report?.stopNote) this.options.note(`${this.name} ${stopNote}`);
     Object.assign(this, facts);
     // A message can arrive after the stop, when the state file is already removed.
-    if (this.#mustRun) this.options.onChange();
+    if (this.#mustRun || this.#child !== undefined) this.options.onChange();
   }
 
   #giveUp(message: string, refusal?: CredentialError['refusal']): CredentialError {
@@ -323,10 +315,12 @@ export class NodeProcess implements NodeHandle {
     }
   }
 
-  async #end(signal: NodeJS.Signals): Promise<void> {
+  async #end(end: (child: ChildProcess, limit: { clock: Clock; withinMs: number }) => Promise<void>): Promise<void> {
     this.#mustRun = false;
     this.#cancelRestartPause();
-    await endProcess(this.#child, signal, { clock: this.options.clock, withinMs: stopWithinMs });
+    const child = this.#child;
+    if (child?.pid !== undefined && !hasExited(child))
+      await end(child, { clock: this.options.clock, withinMs: stopWithinMs });
   }
 
   #setState(state: NodeState): void {

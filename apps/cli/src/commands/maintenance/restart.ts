@@ -1,23 +1,24 @@
 import { spawnSync } from 'node:child_process';
 import { readlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { api } from '@das/contracts';
-import { type ClusterState, findSupervisor, isAlive, readState, resolveHome, signalProcess } from '@das/cluster-home';
+import { api, finishItemsMs } from '@das/contracts';
+import { type ClusterState, findSupervisor, isAlive, readState, resolveHome } from '@das/cluster-home';
 import { waitUntil } from '@das/platform/basics';
 import { readLastLine } from '@das/embedded-servers';
 import { startLimitMs, tryOr } from '@das/kernel';
-import type { Context, GlobalOptions } from '../../context.js';
+import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
+import { type StopOptions, followStop, requestStop } from '../stop-notes.js';
 
 type Node = ClusterState['nodes'][number];
 
 /** Maximum time for a node to stop and to become ready again (ms). It is longer than the sum of the supervisor's limits. */
-const restartWithinMs = startLimitMs + 30_000;
+const restartWithinMs = finishItemsMs + startLimitMs + 30_000;
 /** The supervisor repeats a failed start. After this number of failures, the command no longer waits. */
 const failedStartsMax = 2;
 
 /** `das cluster restart`: stops the nodes of the home with a signal. Their supervisor starts them again. */
-export async function restartNodes(context: Context<GlobalOptions & { rolling?: boolean }>): Promise<void> {
+export async function restartNodes(context: Context<StopOptions & { rolling?: boolean }>): Promise<void> {
   const { options, io } = context;
   const home = resolveHome(options, io);
   const state = (await findSupervisor(home)) && (await readState(home));
@@ -70,14 +71,17 @@ async function chooseNext(context: Context, home: string, restarted: readonly st
   return next;
 }
 
-async function restartNode({ clock }: Context, home: string, name: string): Promise<void> {
+async function restartNode(context: Context<StopOptions>, home: string, name: string): Promise<void> {
+  const { clock, options } = context;
+  const printNotes = followStop(context, 'das cluster restart');
   const find = async () => (await readNodes(home)).find((node) => node.name === name);
   const old = (await find())?.process;
-  if (old && (await isAlive(old))) signalProcess(old.pid, 'SIGTERM');
+  if (old && (await isAlive(old))) requestStop(old.pid, options);
   const started = new Set<number>();
   const isBack = async (): Promise<boolean> => {
     const node = await find();
     if (node === undefined) throw new Error(`the cluster in ${home} has stopped`);
+    printNotes([node]);
     const pid = node.process?.pid;
     if (pid !== undefined && pid !== old?.pid) started.add(pid);
     if (node.state === 'ready') return pid !== undefined && pid !== old?.pid;

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import type { ServerRecord } from '@das/contracts';
 import { checkHomeIsFree, removeState, resolveHomes } from '@das/cluster-home';
 import { getErrorMessage, withTimeout, parseInteger } from '@das/kernel';
-import { readSecretSetting } from '@das/platform/basics';
+import { StopSignals, readSecretSetting } from '@das/platform/basics';
 import { readServerRecord } from '@das/embedded-servers';
 import { type Cluster, type ClusterOptions, StartAbortedError, startCluster } from '@das/supervisor';
 import type { Context } from '../../context.js';
@@ -122,11 +122,13 @@ export async function serve(
   stopAt?: number,
 ): Promise<void> {
   const { io, clock } = context;
-  const abort = new AbortController();
+  const signals = new StopSignals();
+  const { stop: abort, interrupt } = signals;
   const interrupted = once(abort.signal, 'abort');
-  const close = io.onInterrupt(() => abort.abort());
+  const close = io.onInterrupt(signals.receive);
   const retire = (reason: string): void => {
     if (!abort.signal.aborted) context.say(`the node leaves, because ${reason}`);
+    interrupt.abort();
     abort.abort();
   };
   const cancelLimit = clock.callEvery(1_000, () => clock.now() >= (stopAt ?? Infinity) && retire('its time is over'));
@@ -137,7 +139,7 @@ export async function serve(
     await forgetIdleStop(home);
     const loading = command === 'up' ? import('./serve-ssh.js') : undefined;
     const hosting = loading
-      ?.then(({ superviseHosts }) => superviseHosts(context, cluster, abort.signal))
+      ?.then(({ superviseHosts }) => superviseHosts(context, cluster, signals))
       .catch((thrown: unknown) => context.warn(`the cluster cannot connect to hosts: ${getErrorMessage(thrown)}`));
     // A command that only needed a cluster must not change the settings of later starts.
     if ('stopWhenIdle' in context.options) await stopWhenIdle(context, cluster, abort);
@@ -149,11 +151,12 @@ export async function serve(
     const serving =
       command === 'up' ? serveHome(context, cluster, abort.signal) : serveJoinedHome(context, abort.signal);
     const refusal = await Promise.race([interrupted.then(() => undefined), cluster.refusal]);
+    if (refusal) interrupt.abort();
     context.say('stopping …');
     abort.abort();
     await withTimeout(clock, cancelAllocationsMs, serving, () => undefined);
     await hosting;
-    await cluster.stop();
+    await cluster.stop(interrupt.signal);
     if (refusal) throw refusal;
   } catch (thrown) {
     if (thrown instanceof StartAbortedError) throw new ExitError(exitCodes.cancelled);

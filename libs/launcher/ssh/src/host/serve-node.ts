@@ -33,6 +33,8 @@ export interface NodeOptions {
   readonly findMountObstacle: () => Promise<MountObstacle | undefined>;
   readonly log: (line: string) => void;
   readonly stop: AbortController;
+  /** Ends the wait of a stop for the running items. */
+  readonly interrupt: AbortController;
 }
 
 /**
@@ -40,14 +42,16 @@ export interface NodeOptions {
  * Does nothing if another process runs it. @throws Error with the reason why the node has failed.
  */
 export async function serveNode(options: NodeOptions): Promise<void> {
-  const { runFolder, clock, stop } = options;
+  const { runFolder, clock, stop, interrupt } = options;
   if (lockHome(runFolder) === undefined) return;
   await writeFile(join(runFolder, 'pid'), String(process.pid));
   await writeFile(join(runFolder, sessionScript), formatSessionScript(options.env));
   const encoded = await readFile(join(runFolder, '../plan'), 'utf8');
   const plan = planSchema.parse(JSON.parse(Buffer.from(encoded, 'base64url').toString()));
   const home = join(runFolder, '../home');
-  const uplink = new SshUplink(clock, { stop: () => stop.abort() });
+  const uplink = new SshUplink(clock, {
+    stop: ({ finishesItems }) => (finishesItems === true ? stop.abort() : stopNow(options)),
+  });
   let report: Report | undefined;
   const send = async (): Promise<unknown> =>
     once(uplink.request('/report').end(JSON.stringify(report)).resume(), 'close');
@@ -59,6 +63,7 @@ export async function serveNode(options: NodeOptions): Promise<void> {
   const server = createServer((socket) => {
     links += 1;
     uplink.attach(socket);
+    socket.once('close', () => stop.signal.aborted && interrupt.abort());
     void announce();
   }).listen('link');
   const cancelChecks = clock.callEvery(checkEveryMs, () => void stopIfAbandoned(options, uplink, home, plan));
@@ -104,7 +109,7 @@ async function runNode(options: NodeOptions, place: Place, announce: (report: Re
     throw await unlessAborted(signal, cluster.refusal, () => new Error('it was stopped'));
   } finally {
     ended.abort();
-    await cluster.stop();
+    await cluster.stop(signal.aborted ? options.interrupt.signal : undefined);
   }
 }
 
@@ -155,5 +160,10 @@ async function stopIfAbandoned(options: NodeOptions, uplink: SshUplink, home: st
   const isBusy = (state?.nodes[0]?.report?.attempts ?? 0) > 0;
   if (getSilenceMs() < (isBusy ? waitForLinkMs.busy : plan.idleMs)) return;
   if (!options.stop.signal.aborted) options.log('the node stops, because its cluster has not connected again');
-  options.stop.abort();
+  stopNow(options);
+}
+
+function stopNow({ stop, interrupt }: NodeOptions): void {
+  interrupt.abort();
+  stop.abort();
 }

@@ -16,7 +16,7 @@ export class SshUplink {
 
   constructor(
     private readonly clock: Clock,
-    private readonly orders: Readonly<Record<Order['kind'], () => void>>,
+    private readonly orders: Readonly<Record<Order['kind'], (order: Order) => void>>,
   ) {
     this.lastReceivedAt = clock.monotonic();
   }
@@ -61,8 +61,8 @@ export class SshUplink {
   }
 
   async #awaitOrder(): Promise<void> {
-    const { kind } = await readBody(this.request('/order').end(), orderSchema);
-    this.orders[kind]();
+    const order = await readBody(this.request('/order').end(), orderSchema);
+    this.orders[order.kind](order);
   }
 
   get #isLinked(): boolean {

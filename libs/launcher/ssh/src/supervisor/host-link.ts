@@ -1,5 +1,7 @@
 import { createHash } from 'node:crypto';
+import { once } from 'node:events';
 import { machine } from 'node:os';
+import { finishItemsMs } from '@das/contracts';
 import { type Clock, DasError, getErrorMessage, withTimeout, type Cancel, startLimitMs } from '@das/kernel';
 import { type Env, sleep, unlessAborted } from '@das/platform/basics';
 import type { Master } from '../control-socket.js';
@@ -59,11 +61,14 @@ export class HostLink {
     this.#ended = this.#run();
   }
 
-  /** Stops the node if it can be reached, and ends ssh. Never rejects. */
-  async stop(): Promise<void> {
+  /** Stops the node if it can be reached, and ends ssh. Never rejects. With `interrupt`, its running items may finish until that signal. */
+  async stop(interrupt?: AbortSignal): Promise<void> {
     this.#isStopping = true;
-    this.#server?.stopNode();
-    if (this.#server) await withTimeout(this.options.clock, nodeMs.stop, this.#server.closed, () => undefined);
+    const finishesItems = interrupt?.aborted === false;
+    this.#server?.stopNode(finishesItems);
+    const ends = [this.#server?.closed ?? Promise.resolve(), ...(finishesItems ? [once(interrupt, 'abort')] : [])];
+    const withinMs = nodeMs.stop + (finishesItems ? finishItemsMs : 0);
+    await withTimeout(this.options.clock, withinMs, Promise.race(ends), () => undefined);
     this.#stopped.abort();
     await this.#ended;
   }

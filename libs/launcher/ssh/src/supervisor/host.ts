@@ -92,9 +92,9 @@ export class Host {
   }
 
   /** Stops the node. Never rejects. */
-  stop(): Promise<void> {
+  stop(interrupt?: AbortSignal): Promise<void> {
     this.#isStopped = true;
-    return this.#enqueue(() => this.#disconnect());
+    return this.#enqueue(() => this.#disconnect(interrupt));
   }
 
   /** Revokes the node, and deletes its files on the host. Returns warnings. @throws the errors of the client. */
@@ -128,8 +128,8 @@ export class Host {
     await reported;
   }
 
-  async #disconnect(): Promise<void> {
-    await this.#link?.stop();
+  async #disconnect(interrupt?: AbortSignal): Promise<void> {
+    await this.#link?.stop(interrupt);
     this.#link = undefined;
     this.#setState(off);
   }

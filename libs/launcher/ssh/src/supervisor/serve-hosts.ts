@@ -25,6 +25,8 @@ export interface HostsOptions extends Pick<HostDependencies, 'client' | 'clock' 
   readonly env: Env;
   /** Whether the saved hosts connect at the start. Otherwise they connect with the first job. */
   readonly connectsSaved: boolean;
+  /** During the stop, the running items of the hosts may finish until this signal. */
+  readonly interrupt: AbortSignal;
   /** Writes a line to the log of the supervisor. */
   readonly log: (line: string) => void;
 }
@@ -59,7 +61,7 @@ export async function serveHosts(options: HostsOptions, stop: AbortSignal): Prom
     if (!stop.aborted) await once(stop, 'abort');
   } finally {
     server.close();
-    await service.stop().finally(() => place.close());
+    await service.stop(options.interrupt).finally(() => place.close());
   }
 }
 
@@ -100,9 +102,9 @@ class HostService {
     });
   }
 
-  async stop(): Promise<void> {
+  async stop(interrupt: AbortSignal): Promise<void> {
     // ssh must end first. It would take the end of its prompt for an empty password.
-    await Promise.all(this.hosts.all.map((host) => host.stop()));
+    await Promise.all(this.hosts.all.map((host) => host.stop(interrupt)));
     for (const socket of this.#sockets) socket.destroy();
   }
 

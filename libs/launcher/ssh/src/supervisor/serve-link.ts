@@ -55,8 +55,8 @@ export class LinkServer {
   }
 
   /** Asks the node to stop. It closes the link when it has left. */
-  stopNode(): void {
-    this.#giveOrder({ kind: 'stop' });
+  stopNode(finishesItems = false): void {
+    this.#giveOrder({ kind: 'stop', finishesItems });
   }
 
   close(): void {
