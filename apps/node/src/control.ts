@@ -21,6 +21,8 @@ export type Notice =
   | { readonly kind: 'brokers'; readonly addresses: readonly string[] }
   /** The state of the executor has changed. The supervisor validates the report. */
   | { readonly kind: 'report'; readonly report: unknown }
+  /** The start waits for a step that may take any time, such as a migration. */
+  | { readonly kind: 'progress'; readonly message: string }
   /** The executor asks the supervisor to stop the node. */
   | { readonly kind: 'retired'; readonly message: string }
   /** `isFinal`: a restart cannot help. */

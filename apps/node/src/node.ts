@@ -13,6 +13,7 @@ import {
   loadConfig,
   localReportChannel,
   replyToPings,
+  startProgressChannel,
 } from '@das/platform';
 import { nodeConfig, sortByStartOrder } from './config.js';
 import { type RunningNode, notifySupervisor, onParentExit, waitForDatabase } from './control.js';
@@ -66,6 +67,7 @@ export async function runNode(env: Env): Promise<void> {
   onParentExit(() => process.exit(exitFailed));
   replyToPings();
   subscribe(localReportChannel, (report) => void notifySupervisor({ kind: 'report', report }));
+  subscribe(startProgressChannel, (message) => void notifySupervisor({ kind: 'progress', message: String(message) }));
   limitHeapGrowth();
   const { stop, interrupt, receive } = new StopSignals();
   process.on('SIGTERM', receive).on('SIGINT', receive);

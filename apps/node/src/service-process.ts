@@ -59,7 +59,8 @@ export class ServiceProcess {
         if (notice.kind === 'failed' && notice.isFinal)
           return this.options.onRefused?.(new CredentialError(notice.message, { refusal: notice.refusal }));
         if (notice.kind === 'failed') return reject(new Error(notice.message));
-        if (['retired', 'brokers', 'report', 'services'].includes(notice.kind)) return void notifySupervisor(notice);
+        if (['retired', 'progress', 'brokers', 'report', 'services'].includes(notice.kind))
+          return void notifySupervisor(notice);
         if (notice.kind !== 'started') return;
         this.rest = notice.rest ?? this.rest;
         resolve();

@@ -1,7 +1,8 @@
 /* Runs the migrations. They may take any time, but must not hold up the nodes that are running (ADR 19). */
+import { channel } from 'node:diagnostics_channel';
 import { softwareVersion } from '@das/contracts';
 import { type Clock, formatDuration, getBackoffMs } from '@das/kernel';
-import { type Logger, sleep } from '@das/platform';
+import { type Logger, sleep, startProgressChannel } from '@das/platform';
 import type { Migration } from '@das/store-core/database';
 import type { ClientBase, QueryConfig } from 'pg';
 import { type DataSource, MigrationExecutor, type MigrationInterface, type QueryRunner } from 'typeorm';
@@ -62,8 +63,11 @@ export async function migrate(dataSource: DataSource, clock: Clock, log: Pick<Lo
   const runner = dataSource.createQueryRunner();
   const progress: Progress = Object.assign(runner.data, { step: 'waits for the migration of another node' });
   const began = clock.monotonic();
-  const report = (): void =>
-    log.warn({}, `after ${formatDuration(clock.monotonic() - began)}, the migration of the database ${progress.step}`);
+  const report = (): void => {
+    const text = `after ${formatDuration(clock.monotonic() - began)}, the migration of the database ${progress.step}`;
+    log.warn({}, text);
+    channel(startProgressChannel).publish(text);
+  };
   const stopReports = clock.callEvery(reportMs, report);
   try {
     while (!(await tryLock(runner))) await sleep(clock, turnPollMs);

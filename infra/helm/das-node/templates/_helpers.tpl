@@ -80,7 +80,7 @@ securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true,
 {{/* Liveness depends on neither NATS nor the database. Arguments: the name and the scheme of the port. */}}
 {{- define "das.probes" -}}
 {{- $port := printf "port: %s, scheme: %s" (first .) (last .) -}}
-startupProbe: {httpGet: {path: /health/live, {{ $port }}}, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 300}
+startupProbe: {httpGet: {path: /health/live, {{ $port }}}, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 43200}
 livenessProbe: {httpGet: {path: /health/live, {{ $port }}}, periodSeconds: 10, timeoutSeconds: 10, failureThreshold: 6}
 readinessProbe: {httpGet: {path: /health/ready, {{ $port }}}, periodSeconds: 5, timeoutSeconds: 5}
 {{- end }}

@@ -21,6 +21,7 @@ export {
   READINESS,
   localReportChannel,
   serviceNames,
+  startProgressChannel,
   type FinishWork,
   type Readiness,
   type RunningService,

@@ -9,6 +9,7 @@ export const noticeSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('report'), report: localReportSchema }),
   z.object({ kind: z.literal('services'), pids: z.record(z.string(), z.int()) }),
   z.object({ kind: z.literal('retired'), message: z.string() }),
+  z.object({ kind: z.literal('progress'), message: z.string() }),
   z.object({
     kind: z.literal('failed'),
     message: z.string(),

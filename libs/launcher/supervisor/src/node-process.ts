@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync } from 'node:fs';
 import type { LocalReport } from '@das/contracts';
 import { endProcess, hasExited } from '@das/cluster-home';
-import { type Cancel, type Clock, DasError, type NodeId, getErrorMessage, redactUrls, startLimitMs } from '@das/kernel';
+import { type Cancel, type Clock, DasError, type NodeId, getErrorMessage, redactUrls } from '@das/kernel';
 import { CredentialError, formatProcessTitle, frozenAfterMs, watchChild, sleep, stopChild } from '@das/platform/basics';
 import { type WatchOptions, openLog, planRestart, readLastLine } from '@das/embedded-servers';
 import { noticeSchema } from './node-notices.js';
@@ -189,13 +189,11 @@ export class NodeProcess implements NodeHandle {
     const started = Promise.race([this.#waitForStart(child), failed]);
     // Postgres has its own time limit, so the time of the node begins when Postgres runs.
     if (database) await Promise.race([announceDatabase(child, database), started.then(() => failed)]);
-    const probe = new ReadyProbe(clock);
-    this.#probe = probe;
-    const cancel = clock.callAfter(startLimitMs, () => {
-      const message = `not ready after ${startLimitMs / 1000} s: ${probe.waitsFor}`;
+    const probe = new ReadyProbe(clock, (message) => {
       if (isPatient) this.options.note(`${this.name} is ${message}; still waiting (log: ${this.logFile})`);
       else child.emit('error', new Error(message));
     });
+    this.#probe = probe;
     try {
       await Promise.race([started.then(() => this.#waitUntilReady(probe)), failed]);
       this.fault = undefined;
@@ -203,7 +201,6 @@ export class NodeProcess implements NodeHandle {
       this.#saveFault(getErrorMessage(thrown));
       throw thrown;
     } finally {
-      cancel();
       probe.stop();
     }
     const readyAt = clock.monotonic();
@@ -254,6 +251,7 @@ export class NodeProcess implements NodeHandle {
         if (notice.data.kind === 'brokers') return this.options.onBrokers?.(notice.data.addresses);
         if (notice.data.kind === 'report') return this.#save({ report: notice.data.report });
         if (notice.data.kind === 'services') return this.#save({ services: { ...this.services, ...notice.data.pids } });
+        if (notice.data.kind === 'progress') return this.#probe?.recordProgress(notice.data.message);
         if (notice.data.kind === 'retired') return this.#onRetired(notice.data.message);
         if (notice.data.kind === 'failed') {
           const isFinal = notice.data.isFinal && !this.options.joined?.needsRenewal();

@@ -1,4 +1,4 @@
-import type { Clock } from '@das/kernel';
+import { type Cancel, type Clock, startLimitMs } from '@das/kernel';
 import { requestHttp, waitUntil } from '@das/platform/basics';
 import { z } from 'zod';
 
@@ -10,8 +10,29 @@ export class ReadyProbe {
   /** The last known reason why the node is not ready. */
   waitsFor = 'its services have not started';
   #stopped = false;
+  #cancelLimit: Cancel;
 
-  constructor(private readonly clock: Clock) {}
+  /** `onLate` gets the reason if the start makes no progress for {@link startLimitMs}. */
+  constructor(
+    private readonly clock: Clock,
+    private readonly onLate: (message: string) => void,
+  ) {
+    this.#cancelLimit = this.#startLimit();
+  }
+
+  /** Begins the time limit again, because a step that may take any time is under way. */
+  recordProgress(step: string): void {
+    if (this.#stopped) return;
+    this.waitsFor = step;
+    this.#cancelLimit();
+    this.#cancelLimit = this.#startLimit();
+  }
+
+  #startLimit(): Cancel {
+    return this.clock.callAfter(startLimitMs, () =>
+      this.onLate(`not ready after ${startLimitMs / 1000} s: ${this.waitsFor}`),
+    );
+  }
 
   /** Resolves when `GET /health/ready` of the API at this base URL reports success, or after {@link stop}. */
   async waitUntilReady(rest: string): Promise<void> {
@@ -21,6 +42,7 @@ export class ReadyProbe {
 
   stop(): void {
     this.#stopped = true;
+    this.#cancelLimit();
   }
 
   async #check(rest: string): Promise<boolean> {

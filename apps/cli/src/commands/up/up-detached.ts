@@ -150,9 +150,18 @@ export async function waitForStart(child: ChildProcess, home: string, context: W
   child.once('exit', () => (exited = true));
   // The child process has its own session, so Ctrl-C in the terminal reaches only this process.
   const removeListener = io.onInterrupt(() => (interrupted = true));
-  const readStart = followStart(home, context);
+  let notes = 0;
+  const readStart = followStart(home, {
+    note: (text) => {
+      notes += 1;
+      context.note(text);
+    },
+  });
   const isDone = async (): Promise<boolean> => exited || interrupted || isReady(child, await readStart());
-  const isInTime = await waitUntil(isDone, { clock, withinMs: detachedReadyMs }).finally(removeListener);
+  // Each new note is progress, as in a long migration.
+  const wait = async (before: number): Promise<boolean> =>
+    (await waitUntil(isDone, { clock, withinMs: detachedReadyMs })) || (notes > before && wait(notes));
+  const isInTime = await wait(0).finally(removeListener);
   // The supervisor exits with this code if `das down` has stopped its start.
   if (exited) return child.exitCode === exitCodes.cancelled ? 'interrupted' : 'exited';
   if (isInTime && !interrupted) return 'ready';

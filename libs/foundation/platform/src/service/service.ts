@@ -75,3 +75,5 @@ export interface RunningService {
 
 /** The diagnostics channel on which an executor passes its reports to the process of its node. */
 export const localReportChannel = 'das.local-report';
+/** The diagnostics channel on which a service says that a long step of its start makes progress. */
+export const startProgressChannel = 'das.start-progress';
