@@ -12,6 +12,7 @@ import { formatOptions } from './reference/options.mjs';
 import { formatPaths } from './reference/paths.mjs';
 import { formatPythonHeads } from './reference/python-heads.mjs';
 import { formatPythonKeywords } from './reference/python-keywords.mjs';
+import { formatPythonVariables } from './reference/python-variables.mjs';
 import { formatPython } from './reference/python.mjs';
 import { formatSettingNames, formatSettings } from './reference/settings.mjs';
 import { formatVariables } from './reference/variables.mjs';
@@ -36,6 +37,7 @@ for (const [path, generate] of [
   ['libs/foundation/contracts/src/values/option-names.ts', () => formatOptionNames()],
   ['libs/runtime/workers/python/das_worker/heads.py', () => formatPythonHeads()],
   ['sdk/python/src/das_node/_client/jobs/keywords.py', () => formatPythonKeywords()],
+  ['sdk/python/src/das_node/_client/jobs/variable_names.py', () => formatPythonVariables()],
   // A chart can read only the files in its own folder.
   ['infra/helm/das-node/files/alerts.yml', () => `# Do not edit: this is a copy of ${rulesFile}.\n${read(rulesFile)}`],
   ['infra/helm/das-node/files/dashboard.json', () => read('infra/grafana/dashboards/das-node.json')],

@@ -31,7 +31,7 @@ const descriptions = {
   venv: 'for a sandbox: the path of a virtual or conda environment that exists on the nodes. In a cluster that other machines can reach, each node must permit that folder with DAS_ALLOW_READ',
   placement:
     "run calls only on nodes with these labels, which an administrator sets with DAS_LABELS. For example, `{'gpu': ['a100', 'h100']}` accepts both values, `{'gpu': []}` accepts any value, and `{'name': 'lab1'}` selects one node",
-  env: 'the only environment variables of the calls, besides basic ones such as PATH and HOME; logs hide their values, and the cluster encrypts them. Without it, other machines take part only after a decision on your variables',
+  env: 'the only environment variables of the calls, besides basic ones such as PATH and HOME; logs hide their values, and the cluster encrypts them. Without it, other machines take part only after a decision on your variables. In a sandbox, Python code fails if it reads a variable that you have, but omit here. The value None withholds one on purpose',
   timeoutMs:
     'time after which a call is stopped with `CallTimeout` if it has neither ended nor called `worker.progress()`. Each `worker.progress()` starts this time again',
   cpus: 'number of cores that are reserved for each worker, and the value of OMP_NUM_THREADS',
@@ -71,7 +71,10 @@ const units = {
   quotas: ['Sequence[Mapping[str, str | int | None]]'],
   paths: ['Sequence[str | Path]'],
   labels: ['Mapping[str, str | Sequence[str]]'],
-  variables: ['Mapping[str, str] | Sequence[str]', 'names with values, or names of variables of this process'],
+  variables: [
+    'Mapping[str, str | None] | Sequence[str]',
+    "names with values, names of variables of this process, or `'all'` for all except those of your machine",
+  ],
 };
 
 /** The keywords that only the client knows. */

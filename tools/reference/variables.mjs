@@ -33,7 +33,7 @@ export const formatVariables = () =>
     formatGroups(harmlessVariables),
     `A listed variable still needs a decision if its value has a URL with a login, or if its name has one of these words after a \`_\`: ${formatNames(secretWords)}. No variable with the value \`/dev/null\` needs one.`,
     '## Variables of the machine',
-    "The option `env: 'all'` of the TypeScript client sends neither the basic variables, nor the settings of `das`, nor the following ones. A package in a pool [may read them](typescript.md#configuration-and-secrets) although the worker lacks them.",
+    "The option `env: 'all'` of the TypeScript client and of the Python client sends neither the basic variables, nor the settings of `das`, nor the following ones. A package may read them although the worker lacks them, both [in TypeScript](typescript.md#configuration-and-secrets) and [in Python](python-calls.md#environment-variables-in-a-sandbox).",
     formatGroups(
       Object.fromEntries(
         Object.entries(machineVariables).filter(([group, names]) => names !== harmlessVariables[group]),

@@ -1,5 +1,6 @@
 """Jobs of a program that submits one for each request, such as a web service."""
 
+import os
 import sys
 from functools import partial
 from types import SimpleNamespace
@@ -7,7 +8,7 @@ from types import SimpleNamespace
 import pytest
 from helpers import TIMEOUT, create_name, is_held, wait_until
 
-from das_node import Cluster, DasError, NotReachable, Refused
+from das_node import Cluster, DasError, Fail, NotReachable, Refused
 from das_node._client.api import connection
 from das_node._client.api.discovery import Endpoint
 
@@ -39,6 +40,30 @@ def test_an_enqueued_item_fails_instead_of_losing_its_file(cluster, tmp_path, na
     with pytest.raises(DasError, match=r'(?s)out\.pdf.*output_files=True'):
         list(lost.wait(TIMEOUT).results())
     assert [job.wait(TIMEOUT).state for job in (temporary, kept)] == ['succeeded', 'succeeded']
+
+
+def test_a_sandbox_fails_instead_of_missing_a_variable_of_its_caller(cluster, tmp_path, monkeypatch):
+    def read(name):
+        try:
+            return os.environ.get(name)
+        except Exception:
+            return 'default'
+
+    script = tmp_path / 'refund.py'
+    script.write_text('import os\ndef map(name):\n    return os.getenv(name)\n')
+    cause = r"variable DRY_RUN, which the caller has.* env=\['DRY_RUN'\].* env='all'.* env={'DRY_RUN': None}"
+    with Cluster(sandbox=True) as own:
+        assert own.submit(read, 'DRY_RUN').result(TIMEOUT) is None
+        monkeypatch.setenv('DRY_RUN', 'true')
+        with pytest.raises(Fail, match=cause):
+            own.submit(read, 'DRY_RUN').result(TIMEOUT)
+        assert own.submit(read, 'OTHER').result(TIMEOUT) is None
+        with pytest.raises(DasError, match=cause):
+            list(own.enqueue(script, items=['DRY_RUN']).wait(TIMEOUT).results())
+        for env, value in (['DRY_RUN'], 'true'), ('all', 'true'), ({'DRY_RUN': None}, None):
+            assert list(own.map(read, ['DRY_RUN'], env=env, timeout=TIMEOUT)) == [value]
+    with Cluster(env='all') as own:
+        assert own.submit(read, 'DRY_RUN').result(TIMEOUT) == 'true'
 
 
 def test_an_enqueued_job_outlasts_its_program(cluster, run_python, script):

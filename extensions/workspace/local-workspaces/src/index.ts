@@ -3,7 +3,7 @@ export { selectAccounts } from './core/accounts.js';
 export { listCommandWords, splitShellWords } from './core/command-words.js';
 export { type Continuation, type Difference, compareEnvironments } from './core/environment/environment.js';
 export { isBasicVariable } from './core/environment/basic-variables.js';
-export { isDebuggingVariable, isMachineVariable } from './core/environment/machine-variables.js';
+export { isDebuggingVariable, isPlainWord, isMachineVariable } from './core/environment/machine-variables.js';
 export { isNotedVariable, isSessionVariable } from './core/environment/session-variables.js';
 export {
   type PrivateVariables,

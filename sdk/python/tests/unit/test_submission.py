@@ -84,10 +84,6 @@ class Submission(ClientTest):
         with self.assertWarnsRegex(DasWarning, 'env= names UNSET, but'):
             self.assertEqual(to_job_options({'env': ['UNSET']}), {'env': {}})
 
-    def test_all_is_not_taken_for_the_name_of_a_variable(self):
-        with self.assertRaisesRegex(ValueError, 'name the variables'):
-            to_job_options({'env': 'all'})
-
     def test_an_archive_with_an_environment_file_is_refused(self):
         (self.folder / 'app').mkdir()
         (self.folder / 'app/.env').write_text('')

@@ -3,17 +3,17 @@ import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { variableNameSchema } from '@das/contracts';
 import { containsToken, tryOr, unmaskedNamesVariable } from '@das/kernel';
-import { isBasicVariable, isDebuggingVariable, isMachineVariable, isSessionVariable } from '@das/local-workspaces';
+import {
+  isBasicVariable,
+  isDebuggingVariable,
+  isMachineVariable,
+  isPlainWord,
+  isSessionVariable,
+} from '@das/local-workspaces';
 import { isEnvironmentName } from '@das/sent-files';
 import type { WithheldVariables } from '../pool/guards/variables.js';
 import type { PlaceOptions } from '../types.js';
 import { type ProcessContext, resolveIncludes } from './process-context.js';
-
-/** Matches a value such as `production`, `verify-full`, `eu-west-1` or `120000`. */
-const wordPattern = /^([A-Z]?[a-z]{1,12}(-[a-z]{1,9})?(-\d)?|\d{1,3}0{3,})$/;
-/** A password can be a word too. */
-const secretNamePattern =
-  /AUTH|CODE|COOKIE|CRED|HASH|JWT|KEY|PASS|PEPPER|PHRASE|PIN|PRIVATE|PS?W|SALT|SEC|SEED|SIGN|TOKEN/i;
 
 /** Returns the values for the option `env`, and the names in its list that have no value. @throws TypeError for a text other than `all`. */
 export function selectVariables(
@@ -41,7 +41,7 @@ function selectAll(variables: ProcessContext['variables']): Record<string, strin
       !containsToken(variables[name]!, [variables['DAS_TOKEN']]),
   );
   // Replicas share their workers only if this list is the same.
-  const plain = names.filter((name) => wordPattern.test(variables[name]!) && !secretNamePattern.test(name)).sort();
+  const plain = names.filter((name) => isPlainWord(name, variables[name]!)).sort();
   const values = Object.fromEntries(names.map((name) => [name, variables[name]!]));
   return plain.length === 0 ? values : { ...values, [unmaskedNamesVariable]: plain.join(' ') };
 }

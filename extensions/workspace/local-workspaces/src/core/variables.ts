@@ -39,9 +39,12 @@ const ofSession = [
   /^((WAYLAND_)?DISPLAY|XDG_RUNTIME_DIR)$/,
 ];
 
+/** The Python client gets these patterns through `generate-docs.mjs`. */
+export const localPatterns = { ofDas: [internal, ofWorker], ofSession } as const;
+
 /** Returns whether `das` defines a variable. Any other name belongs to the user, also with the prefix `DAS_`. */
 export const isDasVariable = (name: string): boolean =>
-  settingNames.includes(name) || internal.test(name) || ofWorker.test(name);
+  settingNames.includes(name) || localPatterns.ofDas.some((pattern) => pattern.test(name));
 
 /** Returns whether a variable belongs to `das` or to one login session, so that it is useless elsewhere. */
 export const isLocalVariable = (name: string): boolean =>

@@ -9,6 +9,11 @@ describe('the surroundings of a job', () => {
     expect(describeSurroundings({ TZ: 'UTC', ...others })).toEqual({});
   });
 
+  it('accept a long value only for the names of withheld variables', () => {
+    const accepts = (name: string): boolean => surroundingsSchema.safeParse({ [name]: 'A '.repeat(200) }).success;
+    expect(['DAS_WITHHELD_VARIABLES', 'TZ'].map(accepts)).toEqual([true, false]);
+  });
+
   it.each([{ LD_PRELOAD: 'x' }, { TZ: 'a\0' }, { TZ: '' }])('refuse %j', (given) => {
     expect(surroundingsSchema.safeParse(given).success).toBe(false);
   });

@@ -8,6 +8,7 @@ import linecache
 import os
 import sys
 import types
+from contextlib import nullcontext
 
 from . import child_imports, failures
 from .channel import Closed
@@ -19,6 +20,7 @@ from .files import open_files
 from .output_folder import enter_read_only_folder
 from .own_environment import avoid_listing_home, check_unchanged, enter_folder, find_code_folder
 from .streams import Streams
+from .withheld import guard_variables
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -59,11 +61,17 @@ class Script:
             enter_read_only_folder()
             failures.read_only_folder.update(path=os.getcwd(), hint=head['filesHint'])
         code = compile(text, name, 'exec', dont_inherit=True)
-        self.streams.load(lambda: exec(code, self.module.__dict__))
+        guard = self.das._variable_guard = guard_variables()
+        with guard or nullcontext():
+            self.streams.load(lambda: exec(code, self.module.__dict__))
         # True if the script can have kept `das.context`, so that items of different jobs must not overlap.
         self.is_bound = 'context' in self.das._read
         check_unchanged(head, self.module)
         self.functions = defined_functions(self.module, text, head)
+        # The script of the Python client takes the guard, because each of its items can have many calls.
+        if guard and self.das._variable_guard:
+            for key, function in self.functions.items():
+                self.functions[key] = guard.wrap(function, is_async(function)) if callable(function) else function
         self.decode_items = decode_exact if self.has('split') else decode_lines
 
     def has(self, name: str) -> bool:

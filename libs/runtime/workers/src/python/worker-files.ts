@@ -37,6 +37,7 @@ const modules = [
   'generators',
   'seed_watch',
   'streams',
+  'withheld',
   'das_module',
   'script',
   'pairs',

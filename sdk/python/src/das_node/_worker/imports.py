@@ -11,9 +11,10 @@ import linecache
 import os
 import sys
 from collections.abc import Mapping, Sequence
+from contextlib import AbstractContextManager, nullcontext
 from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
 from importlib.util import decode_source, spec_from_file_location
-from types import CodeType, ModuleType
+from types import CodeType, ModuleType, TracebackType
 
 from das_node import worker
 from das_node._transfer.bundle import BUNDLE_FOLDER, ORIGINS, VERSIONS, list_versions, to_frozen_name
@@ -75,17 +76,24 @@ def install_finder(folder: str = BUNDLE_FOLDER) -> None:
 
 
 class SandboxGuard:
-    """Surrounds each step of a call. Raises `VersionMismatch` after a step, and adds a hint to a failed import."""
+    """Surrounds each step of a call. Raises `VersionMismatch` after a step, and adds a hint to a failed import.
 
-    def __init__(self, expected: Mapping[str, str]) -> None:
+    `variables` is the guard of the worker, which raises `Fail` if a step has read a withheld environment variable.
+    """
+
+    def __init__(self, expected: Mapping[str, str], variables: AbstractContextManager[None] | None = None) -> None:
+        self._variables = variables or nullcontext()
         self._expected = expected
         self._module_count = 0
         self._differences: list[str] = []
 
     def __enter__(self) -> None:
-        pass
+        self._variables.__enter__()
 
-    def __exit__(self, kind: object, error: BaseException | None, trace: object) -> None:
+    def __exit__(
+        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
+    ) -> None:
+        self._variables.__exit__(kind, error, trace)
         if self._module_count != len(sys.modules):
             self._module_count = len(sys.modules)
             self._differences = [
@@ -103,5 +111,8 @@ class SandboxGuard:
 
 def create_guard() -> SandboxGuard:
     """Returns the guard for the bundle that contains this module."""
+    variables = getattr(worker._das, '_variable_guard', None)
+    if variables:
+        worker._das._variable_guard = None
     with open(os.path.join(BUNDLE_FOLDER, VERSIONS), 'rb') as file:
-        return SandboxGuard(json.load(file))
+        return SandboxGuard(json.load(file), variables)

@@ -32,8 +32,9 @@ class Options(TypedDict, total=False):
             network).
         env: The only environment variables of the calls, besides basic ones such as PATH and HOME; logs hide their
             values, and the cluster encrypts them. Without it, other machines take part only after a decision on your
-            variables (names with values, or names of variables of this process; default: outside a sandbox, the
-            variables of your shell).
+            variables. In a sandbox, Python code fails if it reads a variable that you have, but omit here. The value
+            None withholds one on purpose (names with values, names of variables of this process, or `'all'` for all
+            except those of your machine; default: outside a sandbox, the variables of your shell).
         read: Folders or files of the nodes that a sandbox may read (default: none; outside a sandbox, all that you
             may read).
         write: Folders of the nodes that a sandbox, or a command that uses the programs of a host, may read, write
@@ -99,7 +100,7 @@ class Options(TypedDict, total=False):
     modules: Modules | None
     venv: str | Path | None
     network: bool | None
-    env: Mapping[str, str] | Sequence[str] | None
+    env: Mapping[str, str | None] | Sequence[str] | None
     read: Sequence[str | Path] | None
     write: Sequence[str | Path] | None
     retries: int | None

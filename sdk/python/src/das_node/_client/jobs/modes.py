@@ -18,6 +18,7 @@ from das_node.errors import Refused
 from .options import to_job_options
 from .process_context import ProcessContext
 from .sandbox import Sandbox
+from .sent_variables import select_all
 from .submission import Accepted, Part
 from .workspace import WorkspaceMode
 
@@ -74,6 +75,8 @@ def select_mode(connection: Connection, keywords: Mapping[str, Any]) -> Mode:
         if name in given:
             raise ValueError(f'{name}= needs sandbox=True. Without it, {SANDBOX_KEYWORDS[name]}')
     modules = given.pop('modules', 'auto')
+    if given.get('env') == 'all':
+        given['env'] = select_all(os.environ, connection.endpoint.token)
     options = to_job_options(given)
     include = [Path(path) for path in options.pop('include', ())]
     for path in include if is_sandbox else ():

@@ -78,8 +78,6 @@ def _convert(name: str, unit: str, value: Any) -> Any:
         return [_to_absolute(path) for path in _to_list(value)]
     if unit == 'labels':
         return {label: _to_list(values) for label, values in value.items()}
-    if unit == 'variables' and value == 'all':
-        raise ValueError("only the TypeScript client has env='all'; name the variables, as in env=['DATABASE_URL']")
     if unit == 'variables' and not isinstance(value, Mapping):
         return _read_variables(_to_list(value))
     return value

@@ -36,6 +36,14 @@ def read_process_context(known: ProcessContext | None = None) -> ProcessContext:
     return now._replace(module_path=list(now.module_path), variables=dict(now.variables))
 
 
+def read_variable_names(known: ProcessContext | None) -> ProcessContext:
+    """Like `read_process_context`, for a sandbox. Its calls depend only on which variables this process has."""
+    variables = getattr(os.environ, '_data', os.environ)
+    if known is not None and known.variables.keys() == variables.keys():
+        return known
+    return ProcessContext('', '', [], dict.fromkeys(variables))
+
+
 def describe_process_context(process_context: ProcessContext, added: Mapping[str, str]) -> dict[str, Any]:
     """Returns the fields of a manifest that describe this process. `added` are further variables."""
     interpreter, folder, module_path, variables = process_context

@@ -21,7 +21,8 @@ from das_node._transfer.sources import read_source
 from das_node.errors import NoPython, Refused, warn
 
 from .options import merge_options
-from .process_context import ProcessContext
+from .process_context import ProcessContext, read_variable_names
+from .sent_variables import describe_withheld, select_values
 from .submission import Accepted, Part, attach_bundle, get_trace_headers, is_archive, submit_job
 from .surroundings import describe_surroundings
 
@@ -45,9 +46,11 @@ class Sandbox:
         self, connection: Connection, options: Mapping[str, Any], include: Sequence[Path], modules: Modules
     ) -> None:
         self._connection = connection
-        self._options = options
         self.hosts: Container[str] = options.get('hosts') or ()
-        self.variables: Mapping[str, str] = options.get('env', {})
+        self._env: Mapping[str, str | None] = options.get('env', {})
+        self.variables: Mapping[str, str] = select_values(self._env)
+        self._options = {**options, 'env': self.variables} if 'env' in options else options
+        self._known: ProcessContext | None = None
         self._include = include
         self._folder = Path.cwd()
         self._project = Project(modules, _arrange, self._list_included)
@@ -62,8 +65,17 @@ class Sandbox:
         except FileNotFoundError:
             return str(self._folder)
 
-    def capture(self) -> None:
-        return None
+    def capture(self) -> ProcessContext:
+        known = self._known = read_variable_names(self._known)
+        return known
+
+    def _describe_caller(self, process_context: ProcessContext | None = None) -> dict[str, dict[str, str]]:
+        """Returns the field `surroundings` of a submission."""
+        own = describe_surroundings().get('surroundings', {})
+        names = map(os.fsdecode, (process_context or self.capture()).variables)
+        values = {name: value for name, value in own.items() if self._env.get(name, '') is not None}
+        values.update(describe_withheld(names, self._env, self._include))
+        return {'surroundings': values} if values else {}
 
     def select_nodes(self, nodes: Sequence[Node]) -> Sequence[Node]:
         return nodes if 'venv' in self._options else _list_fitting(nodes, PYTHON)
@@ -85,7 +97,8 @@ class Sandbox:
         self, spec: Mapping[str, Any], bundle: Bundle, process_context: ProcessContext | None, trace: Mapping[str, str]
     ) -> Accepted:
         code, parts = attach_bundle(self._connection, bundle)
-        whole = {'python': PYTHON, **describe_surroundings(), **merge_options(spec, self._options), 'code': code}
+        caller = self._describe_caller(process_context)
+        whole = {'python': PYTHON, **caller, **merge_options(spec, self._options), 'code': code}
         try:
             return Accepted(submit_job(self._connection, whole, self._find_folder(), parts, trace))
         except Refused as error:
@@ -98,7 +111,7 @@ class Sandbox:
         self, spec: Mapping[str, Any], script: Path, entry: str | None, parts: Sequence[Part], texts: Iterable[str] = ()
     ) -> Accepted:
         code, code_parts = self._attach_script(script, entry)
-        whole = {**describe_surroundings(), **self._options, **spec, 'code': code}
+        whole = {**self._describe_caller(), **self._options, **spec, 'code': code}
         return Accepted(
             submit_job(self._connection, whole, self._find_folder(), [*code_parts, *parts], get_trace_headers())
         )

@@ -24,6 +24,7 @@ from .manifests import Manifest
 from .notes import show_note
 from .options import merge_options
 from .process_context import ProcessContext, describe_process_context, read_process_context
+from .sent_variables import select_values
 from .submission import Accepted, Part, attach_bundle, get_trace_headers, read_script, submit_job
 
 ENTRY_TEXT = b"""from das_node._worker.batches import run_input
@@ -44,7 +45,7 @@ class WorkspaceMode:
         self._connection = connection
         self._options = dict(options)
         self.hosts: Container[str] = options.get('hosts') or ()
-        self.variables: Mapping[str, str] = dict(self._options.pop('env', {}))
+        self.variables: Mapping[str, str] = select_values(self._options.pop('env', {}))
         if not all(isinstance(text, str) for pair in self.variables.items() for text in pair):
             raise TypeError('the names and values of env= must be strings')
         self._grants = {
