@@ -25,8 +25,11 @@ function createLink() {
   const clock = new FakeClock();
   const targets: string[] = [];
   const reports: Report[] = [];
+  const finishing = new AbortController();
   const stopped = new AbortController();
-  const uplink = new SshUplink(clock, { stop: () => stopped.abort() });
+  const uplink = new SshUplink(clock, {
+    stop: ({ finishesItems }) => (finishesItems === true ? finishing : stopped).abort(),
+  });
   const openTunnel = async (target: string) => (targets.push(target), new PassThrough());
   const attach = async (): Promise<LinkServer> => {
     const [near, far] = await openSockets();
@@ -47,7 +50,7 @@ function createLink() {
         .resume()
         .once('close', resolve),
     );
-  return { clock, targets, reports, stopped, uplink, attach, post };
+  return { clock, targets, reports, finishing, stopped, uplink, attach, post };
 }
 
 describe('a link', () => {
@@ -101,6 +104,16 @@ describe('a link', () => {
 
     server.stopNode();
 
+    await once(stopped.signal, 'abort');
+  });
+
+  it('can interrupt the items that an earlier order has let finish', async () => {
+    const { attach, finishing, stopped } = createLink();
+    const server = await attach();
+    server.stopNode(true);
+    await once(finishing.signal, 'abort');
+    expect(stopped.signal.aborted).toBe(false);
+    server.stopNode();
     await once(stopped.signal, 'abort');
   });
 

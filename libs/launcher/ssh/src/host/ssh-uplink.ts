@@ -63,6 +63,7 @@ export class SshUplink {
   async #awaitOrder(): Promise<void> {
     const order = await readBody(this.request('/order').end(), orderSchema);
     this.orders[order.kind](order);
+    if (order.finishesItems === true) await this.#awaitOrder();
   }
 
   get #isLinked(): boolean {

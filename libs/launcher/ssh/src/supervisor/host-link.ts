@@ -64,11 +64,14 @@ export class HostLink {
   /** Stops the node if it can be reached, and ends ssh. Never rejects. With `interrupt`, its running items may finish until that signal. */
   async stop(interrupt?: AbortSignal): Promise<void> {
     this.#isStopping = true;
-    const finishesItems = interrupt?.aborted === false;
-    this.#server?.stopNode(finishesItems);
-    const ends = [this.#server?.closed ?? Promise.resolve(), ...(finishesItems ? [once(interrupt, 'abort')] : [])];
-    const withinMs = nodeMs.stop + (finishesItems ? finishItemsMs : 0);
-    await withTimeout(this.options.clock, withinMs, Promise.race(ends), () => undefined);
+    const { clock } = this.options;
+    const server = this.#server;
+    if (server && interrupt?.aborted === false) {
+      server.stopNode(true);
+      await withTimeout(clock, finishItemsMs, Promise.race([server.closed, once(interrupt, 'abort')]), () => undefined);
+    }
+    server?.stopNode();
+    if (server) await withTimeout(clock, nodeMs.stop, server.closed, () => undefined);
     this.#stopped.abort();
     await this.#ended;
   }

@@ -16,7 +16,7 @@ export interface LinkHandlers {
 }
 
 /** Limits of one link, against a hostile host. Each enrolment is a row in the database, and each report can be a note. */
-const requestsMax = { '/bus': Infinity, '/api': Infinity, '/enrol': 2, '/report': 4, '/order': 1 };
+const requestsMax = { '/bus': Infinity, '/api': Infinity, '/enrol': 2, '/report': 4, '/order': 2 };
 /** ssh notices a dead connection much earlier, unless it uses a master of the person. Any byte counts, so a full link stays. */
 const silentPingsMax = 12;
 const sessionOptions = { settings: link.linkSettings, maxSessionMemory: 64, maxHeaderListPairs: 8 };
@@ -28,8 +28,10 @@ export class LinkServer {
   #session!: ServerHttp2Session;
   readonly #left: Record<link.LinkPath, number> = { ...requestsMax };
   readonly #cancelPings: Cancel;
-  #giveOrder!: (order: link.Order) => void;
-  readonly #order = new Promise<link.Order>((resolve) => (this.#giveOrder = resolve));
+  /** A stop that lets items finish can be followed by one that does not. */
+  readonly #orders = [Promise.withResolvers<link.Order>(), Promise.withResolvers<link.Order>()];
+  #givenOrders = 0;
+  #askedOrders = 0;
 
   constructor(
     socket: Socket,
@@ -56,7 +58,7 @@ export class LinkServer {
 
   /** Asks the node to stop. It closes the link when it has left. */
   stopNode(finishesItems = false): void {
-    this.#giveOrder({ kind: 'stop', finishesItems });
+    this.#orders[this.#givenOrders++]?.resolve({ kind: 'stop', finishesItems });
   }
 
   close(): void {
@@ -70,7 +72,7 @@ export class LinkServer {
       '/bus': () => this.#carry(stream, 'bus'),
       '/api': () => this.#carry(stream, 'api'),
       '/enrol': async () => reply(stream, await this.handlers.enrol(await link.readBody(stream, link.enrolmentSchema))),
-      '/order': async () => reply(stream, await this.#order),
+      '/order': async () => reply(stream, await this.#orders[this.#askedOrders++]?.promise),
       '/report': async () => {
         this.handlers.onReport(await link.readBody(stream, link.reportSchema));
         stream.respond({ ':status': 204 }, { endStream: true });
