@@ -57,6 +57,8 @@ async function waitUntilIdle({ clock, note }: Context, client: ClusterClient, na
   const isIdle = async (): Promise<boolean> => {
     const node = (await client.call(api.listNodes, { name })).nodes.find((one) => one.name === name);
     if (node === undefined || node.state === 'left') return true;
+    if (node.state === 'dead')
+      throw new Error(`${name} is drained, but does not respond; \`das nodes\` shows when it is back`);
     if (node.drained !== true && shown > 0) throw new Error(`${name} gets new work again, because it was resumed`);
     const parts = node.running + node.queued + (node.committing ?? 0);
     if (parts > 0 && node.drained === true && parts !== shown) note(`waiting for ${(shown = parts)} of its parts`);

@@ -33,6 +33,17 @@ function nest(
     .flatMap((id, at) => cluster.load(createJob(id, { ...nameParent(ids[at]!), ...options }, spec)).attempts).length;
 }
 
+it('lends the slot of an item on a drained node, which could otherwise never finish', () => {
+  const cluster = Scenario.withNode(2);
+  cluster.load(createJob('root'));
+  cluster.do({
+    kind: 'heartbeat',
+    heartbeat: { ...createHeartbeat(node, 2, cluster.listAttempts(node)), drained: true },
+  });
+  expect(cluster.load(createJob('other')).attempts).toEqual([]);
+  expect(nest(cluster, 'root', 'a', 1)).toBe(1);
+});
+
 describe('the loans of a user', () => {
   it('end after eight levels, and the next job fails with the reason', () => {
     const cluster = Scenario.withNode(2);

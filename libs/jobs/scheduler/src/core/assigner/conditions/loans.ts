@@ -1,6 +1,6 @@
 import { getOwner } from '@das/contracts';
 import type { JobId } from '@das/kernel';
-import { canAssign } from '../fit/admission.js';
+import { canBorrow } from '../fit/admission.js';
 import { hasWork } from './ready-jobs.js';
 import { hasAllWorkers } from './room.js';
 import type { AssignerState } from '../state.js';
@@ -57,13 +57,13 @@ function listLenders(state: AssignerState, job: TrackedJob, now: number): Tracke
   if (named === undefined || parent === undefined || parent.record.spec.owner !== owner || (options.gpus ?? 0) > 0)
     return [];
   const own = state.nodes.get(named.node);
-  const nodes = own !== undefined && canAssign(job, own, now) ? [own] : [...state.nodes.values()];
+  const nodes = own !== undefined && canBorrow(job, own, now) ? [own] : [...state.nodes.values()];
   const borrowers = nodes.map((node) => listBorrowers(state, parent, node));
   if (borrowers.flat().includes(job)) return [];
   const mayLend = (node: TrackedNode, at: number): boolean =>
     // A new leader does not know the reservation of a node before its first heartbeat.
     node.epoch !== '' && (borrowers[at]?.length ?? 0) < parent.attempts.countOn(node.node);
-  return nodes.filter((node, at) => mayLend(node, at) && canAssign(job, node, now) && !hasAllWorkers(job, node));
+  return nodes.filter((node, at) => mayLend(node, at) && canBorrow(job, node, now) && !hasAllWorkers(job, node));
 }
 
 /** Any client can name a parent. And a module that calls its own pool while it is loaded would start workers without end. */

@@ -62,6 +62,10 @@ export const canRun = (job: TrackedJob, node: TrackedNode, now: number): boolean
 export const canAssign = (job: TrackedJob, node: TrackedNode, now: number): boolean =>
   canRun(job, node, now) && !givesWay(job, node);
 
+/** Like {@link canAssign}, for a lent slot. A drained node lends too, or the item that waits there could never finish. */
+export const canBorrow = (job: TrackedJob, node: TrackedNode, now: number): boolean =>
+  isSuitable(job, node) && acceptsPart(job, node, now) && !givesWay(job, node);
+
 /** Returns the available nodes whose state keeps them from receiving a part now. */
 export const listWithheld = ({ nodes }: AssignerState, job: TrackedJob, now: number): TrackedNode[] =>
   [...job.fits.limited.keys()]
