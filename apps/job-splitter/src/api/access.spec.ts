@@ -110,17 +110,17 @@ describe('access', () => {
   it('keeps a raised priority only in the retry of an operator', async () => {
     const ann = as(await create('ann', ['submit']));
     const eve = as(await create('eve', ['operate']));
-    const { id } = (await ann.post('/v1/jobs').send(script).expect(202)).body as { id: string };
-    await eve.patch(`/v1/jobs/${id}`).send({ priority: 500 }).expect(200);
-    await ann.post(`/v1/jobs/${id}/cancel`);
     for (const [user, priority] of [
       [ann, 100],
       [eve, 500],
     ] as const) {
+      const { id } = (await ann.post('/v1/jobs').send(script).expect(202)).body as { id: string };
+      await eve.patch(`/v1/jobs/${id}`).send({ priority: 500 }).expect(200);
+      await ann.post(`/v1/jobs/${id}/cancel`);
+      await ann.post(`/v1/jobs/${id}/retry`).send({ priority: 500 }).expect(403);
       const retry = (await user.post(`/v1/jobs/${id}/retry`).send({}).expect(202)).body as { id: string };
       expect((await user.get(`/v1/jobs/${retry.id}/submission`)).body).toMatchObject({ priority });
     }
-    await ann.post(`/v1/jobs/${id}/retry`).send({ priority: 500 }).expect(403);
   });
 
   it('lets only the owner and admins run code with the variables of a job', async () => {

@@ -29,7 +29,7 @@ describe('the requests that help to write a script', () => {
     };
     const { body: job } = await post('/v1/jobs', given);
     const { body: submission } = await get(`/v1/jobs/${job.id}/submission`);
-    expect(submission).toMatchObject({ ...given, retries: 2 });
+    expect(submission).toMatchObject({ ...given, retries: 0 });
     expect((await post('/v1/jobs', submission)).status).toBe(202);
   });
 
