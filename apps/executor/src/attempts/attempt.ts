@@ -124,14 +124,15 @@ export class Attempt implements OpenAttempt {
     throwIfStopped(signal);
     if (earlier?.recorded !== undefined) return toRecoveredCommit(this.#results, earlier.recorded);
     if (assignment.kind !== 'map') return undefined;
-    return findRefusal(context, services.aborts, earlier?.inDoubt) ?? this.#resume();
+    return (await this.#resume()) ?? findRefusal(context, services.aborts, earlier?.inDoubt);
   }
 
   /** Returns a commit if a lost run of the part has left a checkpoint. */
   async #resume(): Promise<Commit | undefined> {
     const { assignment } = this;
-    if (assignment.isRepeat !== true || isSpeculative(assignment) || assignment.to - assignment.from === 1)
-      return undefined;
+    // The leader may not have known that an earlier attempt had effects, because only heartbeats report a lock.
+    const mayHaveRun = assignment.isRepeat === true || assignment.attempt > 1;
+    if (!mayHaveRun || isSpeculative(assignment) || assignment.to - assignment.from === 1) return undefined;
     const checkpoint = await this.services.contact.resume(this.#results.context);
     return checkpoint && toResumedCommit(this.#results, checkpoint);
   }

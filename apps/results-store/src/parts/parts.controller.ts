@@ -3,6 +3,7 @@ import {
   type RequestOf,
   advanceJob,
   commitPart,
+  endsEarly,
   findLiveAttempt,
   findLiveAttempts,
   listParts,
@@ -44,7 +45,8 @@ export class PartsController {
   }
 
   @HandlesRequest(advanceJob)
-  advanceJob(request: RequestOf<typeof advanceJob>): Promise<ReplyOf<typeof advanceJob>> {
+  async advanceJob(request: RequestOf<typeof advanceJob>): Promise<ReplyOf<typeof advanceJob>> {
+    if (endsEarly(request)) await this.commits.commitCheckpoints(request);
     return this.plans.advanceJob(request);
   }
 

@@ -40,6 +40,15 @@ export const stopGraceMs = 2_000;
 /** The time for running items that may end normally. No timer can wait longer (ms). */
 export const endlessGraceMs = 2 ** 31 - 1;
 
+/** Returns whether a step ends its job before its last item. The store can refuse a step with `unlessDone`, and the job then continues. */
+export const endsEarly = ({
+  to,
+  unlessDone,
+}: {
+  readonly to: string;
+  readonly unlessDone?: boolean | undefined;
+}): boolean => (to === 'cancelled' || to === 'failed') && unlessDone !== true;
+
 export const partKindSchema = z.enum(['split', 'map', 'reduce', 'gather', 'main']);
 export type PartKind = z.infer<typeof partKindSchema>;
 /** Returns whether two attempts of such a part may run at the same time. Two attempts of `split` would append to the same input. */

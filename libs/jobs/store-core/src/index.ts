@@ -76,4 +76,10 @@ export * from './rules/token-rules.js';
 export { type ItemMatch, NumberMatch, SeriesMatch } from './core/series/series-match.js';
 export { type StoredReport, addInstanceReport, deriveInstanceStates } from './core/instances.js';
 export { type Increment, MetricTotals, type StoredTotals } from './core/metric-totals.js';
-export { type StageDecision, type StoredCheckpoint, decideStaging, toCheckpoint } from './core/staging.js';
+export {
+  type StageDecision,
+  type StoredCheckpoint,
+  decideStaging,
+  toCheckpoint,
+  toCheckpointCommit,
+} from './core/staging.js';

@@ -1,4 +1,13 @@
-import { type Checkpoint, type ReplyOf, type RequestOf, isJobEnded, type stageOutput } from '@das/contracts';
+import {
+  type AttemptRef,
+  type Checkpoint,
+  type CommitRequest,
+  type ReplyOf,
+  type RequestOf,
+  isJobEnded,
+  type stageOutput,
+  subtractRanges,
+} from '@das/contracts';
 import { checkRows } from './commit-check.js';
 import { createRequestFault } from './invalid-request.js';
 import { type JobFacts, type StoredPart, mayCommit } from './parts.js';
@@ -38,8 +47,8 @@ export function decideStaging(
   // The locks of an attempt end with it, so its items may have failed only for that reason.
   if (checkpoint.usesLocks === true && !isLive) return { reply: { outcome: 'staleAttempt' } };
   const { next, failures } = checkpoint;
-  const isInside =
-    next >= part.from && next <= part.to && failures.every(({ item }) => item >= part.from && item < next);
+  const isInOrder = failures.every(({ item }, at) => item > (failures[at - 1]?.item ?? part.from - 1) && item < next);
+  const isInside = next >= part.from && next <= part.to && isInOrder;
   if (part.kind !== 'map' || !isInside) throw createRequestFault('checkpoint', `items of ${part.part}`);
   // A repeated request can arrive after a newer one.
   if (next < (part.checkpointEnd ?? 0)) return { reply };
@@ -47,3 +56,17 @@ export function decideStaging(
 }
 
 export const toCheckpoint = ({ attempt: _, runId: __, ...checkpoint }: StoredCheckpoint): Checkpoint => checkpoint;
+
+/** Returns the commit that the attempt of a checkpoint would have sent, had it stopped there. Undefined if no item has finished. */
+export function toCheckpointCommit(
+  job: Pick<AttemptRef, 'job' | 'generation'>,
+  part: StoredPart,
+  { attempt, runId, next, failures, busyMs }: StoredCheckpoint,
+): CommitRequest | undefined {
+  const node = part.attempts.find((one) => one.attempt === attempt)?.node;
+  if (node === undefined || next === part.from) return undefined;
+  const failed = failures.map(({ item }) => ({ from: item, to: item + 1 }));
+  const done = subtractRanges({ from: part.from, to: next }, failed);
+  const unfinished = next < part.to ? [{ from: next, to: part.to, begun: 'lost' as const }] : [];
+  return { attempt: { ...job, part: part.part, attempt }, node, runId, rows: [], done, failures, unfinished, busyMs };
+}

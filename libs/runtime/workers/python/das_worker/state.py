@@ -32,6 +32,8 @@ if TYPE_CHECKING:
 
 FILE = '.das-progress'
 NO_ITEM = 2**64 - 1
+# The position of the end of the lease (ms since 1970). It is 0 for a part without one.
+LEASE_AT = 40
 # The stages of a stop: start no further item; also give up the items that run at once; discard later results.
 FINISH, REPORT, CANCEL = 1, 2, 3
 # The item to which the running code belongs, while several items run at once.
@@ -40,12 +42,11 @@ current: ContextVar[Started | None] = ContextVar('das_item', default=None)
 
 class State:
     """`view[0]`: the current item. `view[1]`: the size of the records. `view[2]`: the stage of a stop. `view[3]`: the
-    end of the started items, if it does not follow from the current one. `view[4]`: a counter of all other progress.
-    `view[5]`: the end of the lease (ms since 1970), or 0."""
+    end of the started items, if it does not follow from the current one. `view[4]`: a counter of all other progress."""
 
     def __init__(self, locks: Locks) -> None:
         self.handle = os.open(FILE, os.O_RDWR)
-        self._map = mmap.mmap(self.handle, 48)
+        self._map = mmap.mmap(self.handle, 40)
         self.view = memoryview(self._map).cast('Q')
         self.view[0] = NO_ITEM
         self.records = Records(self.handle, self.view)
@@ -82,7 +83,7 @@ class State:
     def is_lease_over(self) -> bool:
         """Whether the executor has stalled or has lost contact. That ends the time slice, because the part may soon run
         elsewhere."""
-        return 0 < self.view[5] < time() * 1000
+        return 0 < int.from_bytes(os.pread(self.handle, 8, LEASE_AT), 'little') < time() * 1000
 
     @property
     def are_results_discarded(self) -> bool:

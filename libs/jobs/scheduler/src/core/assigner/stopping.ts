@@ -1,4 +1,4 @@
-import { endlessGraceMs, stopGraceMs } from '@das/contracts';
+import { endlessGraceMs, endsEarly, stopGraceMs } from '@das/contracts';
 import { isHalted } from './failed-items.js';
 import type { NextStep } from './next-step.js';
 import type { AssignerState } from './state.js';
@@ -14,14 +14,10 @@ import type { TrackedJob } from './tracker/tracked-job.js';
 export function awaitFinishedItems(state: AssignerState, job: TrackedJob, next: NextStep, now: number): boolean {
   const isPatient = next.kind === 'none' && isHalted(job);
   const graceMs = isPatient ? endlessGraceMs : (job.record.spec.cancelling?.graceMs ?? stopGraceMs);
-  const attempts = isPatient || endsEarly(next) ? listItemAttempts(job) : [];
+  const attempts = isPatient || (next.kind === 'advance' && endsEarly(next)) ? listItemAttempts(job) : [];
   requestStops(state, job.stop.waitFor(attempts, graceMs, now), graceMs);
   return job.stop.isWaiting;
 }
-
-/** The store can refuse a step with `unlessDone`. The job then continues, so none of its items may be interrupted. */
-const endsEarly = (next: NextStep): boolean =>
-  next.kind === 'advance' && (next.to === 'cancelled' || next.to === 'failed') && next.unlessDone !== true;
 
 const listItemAttempts = ({ parts }: TrackedJob): LiveAttempt[] =>
   [...parts.values()].flatMap(({ kind, live }) => (kind === 'map' ? [...live.values()] : []));

@@ -52,6 +52,14 @@ export function checkpointRules(given: NewScenario): void {
       expect(repeats).toMatchObject([{ from: 5, to: 10 }]);
     });
 
+    it('is committed if its job ends before another attempt starts, so that a retry of the job skips its items', async () => {
+      await stage(1, at(5, { failures: [failure] }), 0, 4);
+      await stage(1, {}, 5, 7);
+      await lose(false);
+      expect((await s.advance(job, 'failed')).outcome).toBe('advanced');
+      expect(await s.readOutput(job)).toBe(createLines(0, 4));
+    });
+
     it('is absent if the lost attempt has sent none', async () => {
       await stage(1, {}, 0, 2);
       await lose();
@@ -68,7 +76,7 @@ export function checkpointRules(given: NewScenario): void {
     });
 
     it('must lie inside its part', async () => {
-      for (const wrong of [at(11), at(4, { failures: [failure] })])
+      for (const wrong of [at(11), at(4, { failures: [failure] }), at(6, { failures: [failure, failure] })])
         await expect(stage(1, wrong)).rejects.toMatchObject({ code: 'REQUEST_INVALID' });
     });
 

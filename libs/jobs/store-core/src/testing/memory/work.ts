@@ -1,4 +1,4 @@
-import { type OutputRow, type PartKind, type RequestOf, createCancelFailure, isWeak } from '@das/contracts';
+import { type OutputRow, type PartKind, type RequestOf, createCancelFailure, endsEarly, isWeak } from '@das/contracts';
 import type * as contracts from '@das/contracts';
 import type { PartId } from '@das/kernel';
 import { type Committed, decideCommit, isSameCommit } from '../../core/commit.js';
@@ -10,7 +10,7 @@ import { addRepeats } from '../../core/repeats.js';
 import { decideSave, listOmitted } from '../../core/save-plan.js';
 import { checkKeptResults } from '../../core/input.js';
 import { createPart, toOpenPart, isPartOpen } from '../../core/parts.js';
-import { decideStaging, toCheckpoint } from '../../core/staging.js';
+import { decideStaging, toCheckpoint, toCheckpointCommit } from '../../core/staging.js';
 import { pages, createStagedRowsFault } from '../../rules/reply-pages.js';
 import { sliceRows } from '../../rules/request-checks.js';
 import {
@@ -56,12 +56,24 @@ export const savePlan: MemoryOperation<'savePlan'> = (context, request) => {
 export const advanceJob: MemoryOperation<'advanceJob'> = (context, request) => {
   if (request.leaderRef.term !== context.data.term) return { outcome: 'staleTerm' };
   const job = requireJob(context, request.job);
+  if (endsEarly(request) && request.generation === job.generation) commitCheckpoints(context, job);
   const tally = { ...toTally(job), done: hasDoneItem(job) };
   const decided = decideAdvance(toJobFacts(job), tally, request);
   if (decided.to) moveJob(context, job, decided.to, decided.failure);
   for (const part of decided.parts) job.parts.set(part.part, part);
   return { outcome: decided.outcome, job: toJobRecord(job, context) };
 };
+
+function commitCheckpoints(context: MemoryContext, job: MemoryJob): void {
+  for (const part of [...job.parts.values()].filter((one) => isPartOpen(one) && one.checkpointEnd !== undefined)) {
+    const request = toCheckpointCommit(
+      { job: job.spec.job, generation: job.generation },
+      part,
+      job.checkpoints.get(part.part)!,
+    );
+    if (request !== undefined) commitPart(context, request, new Uint8Array());
+  }
+}
 
 function toTally(job: MemoryJob): PartTally {
   const { open, failed, fatal } = toJobCounts(job);
