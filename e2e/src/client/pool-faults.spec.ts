@@ -93,7 +93,7 @@ describe('a pool on the cluster of this machine', () => {
     const pool = (await connect()).pool(charge, { sandbox: true, network: true, env: [] });
     const call = pool.run(server.address().port).catch((error) => error.name + ': ' + error.message);
     await once(server, 'request');
-    execFileSync('das', ['down']);
+    execFileSync('das', ['down', '--now']);
     const refusal = await call;
     execFileSync('das', ['up', '--detach']);
     while (!execFileSync('das', ['jobs', '--all']).includes('cancelled')) await pause(1000);

@@ -22,7 +22,7 @@ describe('das run --help', () => {
   });
 
   it.each([
-    'retries=<n> number of retries of an item after an error, a crash or a timeout, 0 to 100 (default: 2; none for batches, and for a command outside a sandbox)',
+    'retries=<n> number of retries of an item after an error, a crash or a timeout, 0 to 100 (default: 2; none with network, write or batchSize, or outside a sandbox)',
     'if it has not ended, 1s to 30d (default: none)',
     'Names for --limit: cpu-time=<time> CPU time limit for one item or step, rounded to seconds, 1s to 1d (default: none)',
   ])('states the range and the default: %s', async (text) =>
@@ -73,6 +73,7 @@ describe('a flag of several commands', () => {
     '--label': 'only nodes with this label',
     '--name': 'the name of what the command creates',
     '--nodes': 'the number of nodes to start',
+    '--now': 'interrupt the items that are running',
     '--out': 'the folder for the secrets that the command creates',
     '--output-dir': 'the folder for the files of the job',
     '--overwrite': 'replace files in --output-dir',

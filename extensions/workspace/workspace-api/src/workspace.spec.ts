@@ -99,7 +99,7 @@ describe('a workspace job', () => {
   it.each([
     ['a command', command, 0],
     ['a command with --retries', { ...command, retries: 1 }, 1],
-    ['a script', map, 2],
+    ['a script', map, 0],
   ])('and its retry have the same retries: %s', async (_, body, retries) => {
     const job = await endJob(body, key);
     const { id } = (await post(`/v1/jobs/${job}/retry`, {}, newKey)).body as JobView;

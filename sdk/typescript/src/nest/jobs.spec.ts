@@ -138,7 +138,7 @@ describe('the jobs of a provider without a cluster', () => {
 
   it('tell an item that it is a repeat, and count it if it can have effects', async () => {
     const { app, controller } = await start(true, true);
-    const job = await controller.jobs.submit('charge', ['at first', 'never']);
+    const job = await controller.jobs.submit('charge', ['at first', 'never'], { retries: 1 });
     expect((await job.wait()).repeated).toEqual({ items: 1, byCause: { retry: 1 }, isUpperBound: false });
     const failed = await controller.jobs.submit('charge', ['at first', 'never'], { retries: 0 });
     await expect(failed.wait()).rejects.toThrow('declined');
@@ -200,6 +200,7 @@ describe('batches without a cluster', () => {
   it.each([
     [undefined, [0, 1, 'bad row', 'bad row', 4, 'refused', 6], [2, 2, 2, 1]],
     [1, [0, 1, 2, 'bad row', 4, 'refused', 6], [2, 2, 1, 1, 2, 1]],
+    [2, [0, 1, 2, 'bad row', 4, 'refused', 6], [2, 2, 2, 1, 1, 2, 1]],
   ])('with the retries %s, have the outcomes %j', async (retries, expected, sizes) => {
     const { app, controller } = await start();
     calls.length = 0;

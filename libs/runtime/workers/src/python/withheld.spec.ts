@@ -41,7 +41,7 @@ def map(item, params):
 
 const caught = (kind: string, end: string): string =>
   `${kind} map(item):\n    try: item == 1 and os.getenv('DRY_RUN')\n    except: pass\n    ${end} item`;
-const overlapping: Work = { ...mapRange(0, 3), overlap: { runningMax: 1, startedMax: 1 } };
+const overlapping = { ...mapRange(0, 3), overlap: { runningMax: 1, startedMax: 1 } } as Work;
 
 it.each([
   ['def', 'return', mapRange(0, 3), '0'],
