@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { partKindSchema } from './job.js';
+import { partKindSchema } from './part.js';
 import { attemptRefSchema } from './store/attempt.js';
 import { remoteUseSchema, exitCodeSchema } from './values/remote/stored-fit.js';
 import { count, digestSchema } from './values/ids.js';

@@ -4,15 +4,8 @@ import { assignmentSchema, occupied, placeSchema } from './assignment.js';
 import { fieldUseSchema } from './parallel/placeholders.js';
 import { pendingOutputSchema } from './values/output/item-output.js';
 import { bundlePathSchema, count, digestSchema, jobIdSchema, nodeIdSchema, partIdSchema } from './values/ids.js';
-import {
-  failureSchema,
-  functionsSchema,
-  jobRecordSchema,
-  jobSpecSchema,
-  openPartSchema,
-  partKindSchema,
-  notesSchema,
-} from './job.js';
+import { failureSchema, functionsSchema, jobRecordSchema, jobSpecSchema, notesSchema } from './job.js';
+import { openPartSchema, partKindSchema } from './part.js';
 import { pythonSchema, venvSchema } from './job-options.js';
 import { storedObjectSchema } from './store/objects.js';
 import { fallbackTopicSchema } from './values/node-statistics.js';

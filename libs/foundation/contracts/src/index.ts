@@ -51,6 +51,7 @@ export * from './access/series.js';
 export * from './values/ranges.js';
 export * from './job-options.js';
 export * from './job.js';
+export * from './part.js';
 export * from './values/machine-load.js';
 export * from './values/sandbox.js';
 export * from './objects.js';

@@ -1,4 +1,4 @@
-import type { PartKind } from './job.js';
+import type { PartKind } from './part.js';
 import type { PartId } from '@das/kernel';
 
 /** The values that the ID of a part contains. */

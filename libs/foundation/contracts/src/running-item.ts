@@ -2,7 +2,7 @@ import type { JobId, NodeId } from '@das/kernel';
 import { z } from 'zod';
 import type { NodeAttempt } from './execution.js';
 import { nameItem, parsePartId } from './part-id.js';
-import { partKindSchema } from './job.js';
+import { partKindSchema } from './part.js';
 import { defineNodeOperation } from './operation.js';
 import { jobIdSchema, nodeIdSchema, partIdSchema } from './values/ids.js';
 

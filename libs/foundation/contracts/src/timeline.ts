@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { partKindSchema } from './job.js';
+import { partKindSchema } from './part.js';
 import { count, nodeIdSchema } from './values/ids.js';
 
 /*

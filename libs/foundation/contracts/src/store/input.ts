@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { count, digestSchema, jobIdSchema, nodeIdSchema } from '../values/ids.js';
-import { jobRecordSchema, jobSpecSchema, jobStateSchema, openPartSchema } from '../job.js';
+import { jobRecordSchema, jobSpecSchema, jobStateSchema } from '../job.js';
+import { openPartSchema } from '../part.js';
 import { limits, idempotencyKeyPattern } from '../values/limits.js';
 import { defineOperation } from '../operation.js';
 import { attemptRefSchema, generation } from './attempt.js';

@@ -3,14 +3,8 @@ import { remoteUseSchema, nodeFitSchema, pinSchema } from '../values/remote/stor
 import { count, jobIdSchema, nodeIdSchema, partIdSchema } from '../values/ids.js';
 import { repeatCauseSchema } from '../values/repeats.js';
 import { nodeIdentity } from '../values/node-identity.js';
-import {
-  failureSchema,
-  jobCountsSchema,
-  jobRecordSchema,
-  jobStateSchema,
-  openPartSchema,
-  partKindSchema,
-} from '../job.js';
+import { failureSchema, jobCountsSchema, jobRecordSchema, jobStateSchema } from '../job.js';
+import { openPartSchema, partKindSchema } from '../part.js';
 import { defineOperation } from '../operation.js';
 import { attemptRefSchema, generation, rangeSchema } from './attempt.js';
 

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { count, digestSchema, jobIdSchema, nodeIdSchema } from '../values/ids.js';
-import { failureSchema, jobStateSchema, openPartSchema } from '../job.js';
+import { failureSchema, jobStateSchema } from '../job.js';
+import { openPartSchema } from '../part.js';
 import { batchFailuresMax } from '../values/batches.js';
 import { limits } from '../values/limits.js';
 import { rangesSchema } from '../values/ranges.js';

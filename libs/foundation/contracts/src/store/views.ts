@@ -1,13 +1,7 @@
 import { z } from 'zod';
 import { count, digestSchema, jobCursorSchema, jobIdSchema, nodeIdSchema, partIdSchema } from '../values/ids.js';
-import {
-  failureSchema,
-  jobCountsSchema,
-  jobRecordSchema,
-  jobStateSchema,
-  partKindSchema,
-  partStateSchema,
-} from '../job.js';
+import { failureSchema, jobCountsSchema, jobRecordSchema, jobStateSchema } from '../job.js';
+import { partKindSchema, partStateSchema } from '../part.js';
 import { nodeStatisticsSchema } from '../values/node-statistics.js';
 import { defineOperation } from '../operation.js';
 import { nameSchema } from '../values/quotas.js';
