@@ -142,8 +142,9 @@ const callInSpan = () => trace.getTracer('test').startActiveSpan('request', asyn
 print(await Promise.all([callInSpan(), callInSpan(), callInSpan()]));`;
 
 /** 200 callers make 10,000 calls. Each further 2,000 need a SIGUSR2, so the calls cannot end before the last fault. */
+/** A killed worker fails the call that it was running, unless the call has a retry. */
 const faults = `${head}
-const pool = das.pool(module);
+const pool = das.pool(module, { retries: 1 });
 let [next, permitted, settled] = [0, 2000, 0];
 process.on('SIGUSR2', () => (permitted += 2000));
 const wrong = [];
