@@ -46,7 +46,10 @@ export class OrderlyStop {
     this.heartbeats.send();
     shell.attempts.finishRunningItems();
     const endMs = clock.monotonic() + finishItemsMs;
-    if (!interrupt.aborted) await this.#report((items) => `waits up to ${finishItemsMs / 60_000} min for ${items}`);
+    // The second signal of `--now` arrives a moment after the first.
+    await sleep(clock, checkMs, interrupt);
+    if (isWaiting() && !interrupt.aborted)
+      await this.#report((items) => `waits up to ${finishItemsMs / 60_000} min for ${items}`);
     while (isWaiting() && !interrupt.aborted && clock.monotonic() < endMs) await sleep(clock, checkMs, interrupt);
     if (!isWaiting()) return;
     await this.#report((items) => `interrupts ${items}; what does not end within ${stopGraceMs / 1_000} s runs again`);

@@ -1,6 +1,6 @@
 import type { ChildProcess } from 'node:child_process';
 import { addAbortListener, once } from 'node:events';
-import { finishItemsMs } from '@das/contracts';
+import { effectsSilenceMs, finishItemsMs } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 
 /**
@@ -36,7 +36,8 @@ export async function stopChild(child: ChildProcess, options: StopOptions): Prom
   const kill = (): void => void child.kill('SIGKILL');
   const exited = once(child, 'exit');
   const timers = [
-    clock.callAfter(withinMs, () => isFinishing() || kill()),
+    // A stalled process cannot report its items.
+    clock.callAfter(effectsSilenceMs + withinMs, () => isFinishing() || kill()),
     clock.callAfter(finishItemsMs + withinMs, kill),
   ];
   const hurry = (): void => {
