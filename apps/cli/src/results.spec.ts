@@ -56,6 +56,13 @@ describe('the result of a job', () => {
     expect((await stub.das(['job', 'repeats', 'j-1'])).out).toContain(`item 1 (retry)${shown}\n`);
   });
 
+  it('does not deny the repeats of a retry', async () => {
+    serveJob('succeeded', { retryOf: 'j-0' });
+    const { out, err } = await stub.das(['job', 'repeats', 'j-1']);
+    expect(out).toBe('no item has run twice within job j-1\n');
+    expect(err).toContain('this job retries j-0, so the items that failed or were interrupted there run again');
+  });
+
   describe('that has not succeeded', () => {
     const done = '{"item":0,"value":1}\n';
     beforeEach(() => {

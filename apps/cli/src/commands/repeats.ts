@@ -7,14 +7,19 @@ import { toTerminalText } from '../core/format.js';
 /** `das job repeats ID`: prints the items of a job that may have run more than once. */
 export async function printRepeats(context: Context, given: string): Promise<void> {
   const client = await context.createClient();
-  const { id, state, repeated, open } = await client.call(api.getJob, { job: given });
+  const { id, state, repeated, open, retryOf } = await client.call(api.getJob, { job: given });
   const copyAll = async (format: (bytes: Uint8Array) => Uint8Array | string): Promise<void> => {
     await client.learn();
     for await (const bytes of readWholeLines(client, api.listRepeats, { job: id })) await context.io.out(format(bytes));
   };
   const printText = async (): Promise<void> => {
-    const none = `no item of job ${id} has repeated an effect${isJobEnded(state) ? '' : ' so far'}`;
+    const soFar = isJobEnded(state) ? '' : ' so far';
+    const none = retryOf
+      ? `no item has run twice within job ${id}${soFar}`
+      : `no item of job ${id} has repeated an effect${soFar}`;
     await context.print(undefined, repeated ? describeRepeated(repeated) : none);
+    if (retryOf)
+      context.note(`this job retries ${retryOf}, so the items that failed or were interrupted there run again`);
     if (repeated)
       await withJobHint(
         id,
