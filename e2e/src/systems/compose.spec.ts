@@ -207,6 +207,44 @@ describe('the shop of the guides to NestJS', () => {
   );
 });
 
+describe('an upgrade', () => {
+  const project = join(engine.home, 'payments');
+  const run = (text: string) => engine.run(text, { DAS_NODE_PROCESSES: 'single', DAS_PROJECT: project });
+  const das = (words: string) => run(`docker compose run --rm das ${words}`);
+  /** A payment takes longer than the 10 s after which Docker kills a container by default. */
+  const bank = `const paid = [];
+    http.createServer(({ url }, reply) => {
+      if (url === '/') return reply.end(JSON.stringify(paid));
+      paid.push(Number(url.slice(1)));
+      setTimeout(() => reply.end(), 20000);
+    }).listen(8000)`;
+  const listPayments = async () => JSON.parse(await run('curl -s localhost:8000')) as number[];
+  const listContainers = async () => (await run('docker compose ps --quiet node-1 node-2 node-3 worker')).split('\n');
+
+  beforeAll(async () => {
+    await writeFiles(project, { 'pay.mjs': `export const map = (n) => fetch('http://bank:8000/' + n).then(() => n);` });
+    await run(`docker compose up --wait
+      docker run --detach --rm --name bank --network clone_default -p 8000:8000 das-node node -e "${bank}"`);
+  }, waitMs);
+  afterAll(() => run('docker rm --force bank; docker compose down --volumes --timeout 1'));
+
+  it(
+    'replaces all nodes during payments, and repeats none',
+    async () => {
+      const before = await listContainers();
+      await run(`printf 'FROM das-node\\nLABEL release=next' | docker build -t das-node -`);
+      const job = await das('run pay.mjs --range 0:12 --network --detach');
+      await until('payments have begun', async () => (await listPayments()).length > 1, waitMs);
+      await run('docker compose up --wait');
+
+      expect((await listContainers()).filter((id) => before.includes(id))).toEqual([]);
+      expect(`${await das(`results ${job} --follow`)}\n`).toBe(lines(12, (n) => n));
+      expect((await listPayments()).toSorted((a, b) => a - b)).toEqual(Array.from({ length: 12 }, (_, n) => n));
+    },
+    waitMs,
+  );
+});
+
 describe('the separate services', () => {
   const [start = '', status = ''] = listCommands(guide, 'Give each service its own container');
   const compose = 'docker compose -f infra/compose/services.yml';
