@@ -28,7 +28,9 @@ def map(n):
     if n % 10 == 0 and das.attempt == 1: raise ValueError()
     return n`;
   const submittedAt = Date.now();
-  const results = await run(text, 40, { network: true, itemsPerSlot: 10, rate: '20/s' }).finally(() => server.close());
+  const results = await run(text, 40, { network: true, itemsPerSlot: 10, rate: '20/s', retries: 1 }).finally(() =>
+    server.close(),
+  );
   expect({ results, arrivals: arrivals.length }).toEqual({ results: [...Array(40).keys()], arrivals: 44 });
   // Load can only delay a request, so it cannot make this check fail.
   expect(arrivals.filter((at, i) => at < submittedAt + i * 50)).toEqual([]);

@@ -32,7 +32,7 @@ OnJobEnded({ group: 'mailer' })(Mailer.prototype, 'send', Object.getOwnPropertyD
 const module = { module: class {}, imports: [DasModule.forRoot()], providers: [Mailer] };
 const app = await NestFactory.createApplicationContext(module, { logger: false });
 const das = await connect({ onNote: (note) => console.error(note) });
-const pool = das.pool(new URL('./work.js', import.meta.url), { sandbox: true, network: true, itemsPerSlot: 50 });
+const pool = das.pool(new URL('./work.js', import.meta.url), { sandbox: true, network: true, itemsPerSlot: 50, retries: 2 });
 
 /** On a busy machine, an outage can last longer than the client waits. */
 async function outlast(act) {
