@@ -1,3 +1,4 @@
+import { effectsSilenceMs } from '@das/contracts';
 import { Cluster } from '../cluster/cluster.js';
 import type { Mutation } from '../cluster/mutation.js';
 import { type SimulationOptions, parseSimulationOptions } from '../cluster/options.js';
@@ -39,7 +40,7 @@ export const localNodePauses: DirectedScenario = (mutation) => {
   const node = cluster.getNode('n2');
   // Otherwise, the request to stop would wait for the node.
   node.connect(false);
-  pause(cluster, node, 10_000);
+  pause(cluster, node, effectsSilenceMs + 10_000);
   wait(cluster, 1_000);
   node.connect(true);
   settle(cluster);
