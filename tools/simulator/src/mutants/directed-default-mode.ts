@@ -48,8 +48,8 @@ export const localNodePauses: DirectedScenario = (mutation) => {
 
 /** Items run on the submitter's machine, and only remote nodes are left to take them. */
 export const submitterPauses: DirectedScenario = (mutation) => {
-  const cluster = startCommand({ nodes: 3, kind: 'remote', mutation }, 3, 30_000);
-  pause(cluster, cluster.getNode(submitterNode), 10_000);
+  const cluster = startCommand({ nodes: 3, kind: 'remote', mutation }, 3, effectsSilenceMs + 30_000);
+  pause(cluster, cluster.getNode(submitterNode), effectsSilenceMs + 10_000);
   settle(cluster);
 };
 
