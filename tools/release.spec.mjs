@@ -117,8 +117,10 @@ test('a release commits and tags the version in all files that contain it, and t
 
 test('the Nest packages have one version', () => {
   const { packages } = JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8'));
-  // The package config, which an example uses, has its own releases.
-  const nest = Object.keys(packages).filter((path) => /node_modules\/@nestjs\/(?!config$)[^/]+$/.test(path));
+  // The packages config, event-emitter and schedule have their own releases.
+  const nest = Object.keys(packages).filter((path) =>
+    /node_modules\/@nestjs\/(?!(config|event-emitter|schedule)$)[^/]+$/.test(path),
+  );
   assert.equal(new Set(nest.map((path) => packages[path].version)).size, 1);
 });
 
